@@ -7,6 +7,7 @@ from splitbrain.errors import UsageError
 from splitbrain.models.bully.model import Bully
 
 
+@pytest.mark.ci
 def test_a_model_that_holds() -> None:
     report = check(Bully(nodes=2))
     report.assert_holds()
@@ -26,6 +27,7 @@ def test_one_cut_must_be_given_as_a_tuple():
         check(Bully(), cuts="one-way")
 
 
+@pytest.mark.ci
 def test_go_on_continues_after_the_first_violation() -> None:
     names = ("no_lasting_split_brain", "one_leader")
     first = check(Bully(quorum="off"), properties=names)
@@ -34,6 +36,7 @@ def test_go_on_continues_after_the_first_violation() -> None:
     assert list(both.verdicts.values()) == ["violated", "violated"]
 
 
+@pytest.mark.ci
 def test_options_are_those_of_the_command_line() -> None:
     assert check(Bully(), max_states=5).verdict == "undetermined"
     with pytest.raises(UsageError, match='did you mean "crashes"'):

@@ -105,7 +105,7 @@ def test_a_missing_tool_is_a_row_that_says_so(tmp_path: Path) -> None:
     assert found.note in report.comparison([found]).rows[0][0]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("enough", "runs"), [(1e-6, 1), (300, 3)])
 def test_a_long_run_is_measured_once(
     monkeypatch: pytest.MonkeyPatch, enough: float, runs: int
@@ -213,6 +213,7 @@ def test_only_the_tables_of_the_machine_and_the_speed_are_replaced() -> None:
         report.updated_page("# B\n", [], speed)
 
 
+@pytest.mark.release
 def test_a_process_is_measured_with_its_memory(tmp_path: Path) -> None:
     ran = run([sys.executable, "-c", "print(len(bytearray(300_000_000)))"], tmp_path)
     assert (ran.code, ran.out) == (0, "300000000\n")
@@ -222,6 +223,7 @@ def test_a_process_is_measured_with_its_memory(tmp_path: Path) -> None:
     assert ran.cpu > 0 and ran.seconds > 0
 
 
+@pytest.mark.release
 def test_a_real_run_of_the_reference_explorer_and_of_spin() -> None:
     compared = [Splitbrain("reference"), Splitbrain("reference", symmetry=True)]
     size = raft(3, 2)
@@ -230,7 +232,7 @@ def test_a_real_run_of_the_reference_explorer_and_of_spin() -> None:
     assert [r.distinct for r in rows] == [2_855, 505]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="no SPIN here")
 @pytest.mark.parametrize("size", [raft(3, 2), two_phase(3), paxos(2)])
 def test_the_promela_models_have_our_state_spaces(
@@ -242,7 +244,7 @@ def test_the_promela_models_have_our_state_spaces(
     assert {r.counts for r in rows} == {Counts(size.distinct, size.transitions)}
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("cargo"), reason="cargo is not installed")
 @pytest.mark.parametrize("size", [raft(4, 2), raft(3, 4), two_phase(7)])
 def test_the_rust_models_have_our_state_spaces(size: Size) -> None:
@@ -293,12 +295,14 @@ def test_progress_is_asked_as_each_tool_can_state_it(tmp_path: Path) -> None:
     assert "not every fair run" in fair.missing(raft(3, 1))
 
 
+@pytest.mark.release
 def test_the_goal_stays_within_reach_in_both_protocols(tmp_path: Path) -> None:
     for size in (two_phase(3), raft(3, 1)):
         ran = run(TABLE_PROGRESS.prepare(size, tmp_path), tmp_path)
         assert TABLE_PROGRESS.read(ran).distinct == size.distinct
 
 
+@pytest.mark.release
 def test_another_version_is_run_beside_this_one() -> None:
     """Here it is this one, which takes another name."""
     before = Splitbrain("table", workers=1, before=Path(sys.executable))

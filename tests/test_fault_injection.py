@@ -83,6 +83,7 @@ def go_on(question: Question, ends: list[int]) -> None:
 ENDS = st.lists(st.integers(1, 400), min_size=1, max_size=3)
 
 
+@pytest.mark.release
 @settings(max_examples=8)
 @given(drawn(), environments(), PROPERTIES, st.booleans(), ENDS)
 def test_any_search_goes_on(
@@ -92,6 +93,7 @@ def test_any_search_goes_on(
     go_on(Question(protocol, environment, properties, limits=limits, symmetry=symmetry), ends)
 
 
+@pytest.mark.release
 def test_a_search_goes_on_where_a_component_was_out_of_reach() -> None:
     """That is written down as a local state that there is not."""
     protocol = DrawnSeen(nodes=2, seed=250, fuel=1, parts=75)
@@ -118,6 +120,7 @@ def refused(at: int) -> Iterator[list[int]]:
         yield made
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("count", iterations(15, soak=150))
 def test_any_allocation_may_be_refused(tmp_path: Path, random: Random, count: int) -> None:
     """The search says so, and a later one goes on to the right end."""
@@ -133,6 +136,7 @@ def test_any_allocation_may_be_refused(tmp_path: Path, random: Random, count: in
         assert resumed(FALLING, directory) == whole, at
 
 
+@pytest.mark.release
 def test_memory_may_run_out_before_rows_are_repacked(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -174,7 +178,7 @@ def failing(place: Any, name: str, at: int) -> Iterator[None]:
         yield
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("place", "name"),
     [(checkpoint_files, "_write"), (os, "fsync"), (Path, "replace"), (os, "open")],
@@ -227,6 +231,7 @@ def damage(random: Random, files: list[Path]) -> None:
             files[at - 1 if at == len(files) - 1 else at].unlink()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("count", iterations(150, soak=2_000))
 def test_damage_is_found(kept: Path, random: Random, count: int) -> None:
     files = sorted(kept.iterdir(), key=lambda file: int(file.suffix[1:]))
@@ -240,6 +245,7 @@ def test_damage_is_found(kept: Path, random: Random, count: int) -> None:
     assert answer(FALLING, kept, resume=True)["complete"]
 
 
+@pytest.mark.release
 def test_a_step_that_the_model_lacks_is_damage(kept, monkeypatch):
     """The search for such a step ends with StopIteration."""
     restore = "splitbrain.table.search.checkpoint.Checkpoint._restore"
@@ -264,6 +270,7 @@ def mutate(random: Random, value: Any) -> None:
         value = inner
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("count", iterations(80, soak=1_000))
 def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, count: int) -> None:
     """Where somebody has made a file with the right digest: no fault, no crash and no endless search.
@@ -302,6 +309,7 @@ def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, count: i
 # -- killed ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("count", iterations(4, soak=40))
 def test_killed_at_any_moment_it_goes_on(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, count: int
@@ -434,7 +442,7 @@ def places_in(value):
         yield from places_in(value[key])
 
 
-@pytest.mark.release(ci=1, cases=5)
+@pytest.mark.release
 @pytest.mark.parametrize("odd", ODD, ids=ascii)
 def test_each_member_of_an_itf_trace_may_be_odd(itf_file, capsys, odd):
     trace = json.loads(itf_file.read_bytes())
@@ -463,6 +471,7 @@ def test_any_file_of_any_system_is_read_or_refused(
         told_well(capsys, "audit", file, "--time-limit", "0", "--jobs", "1")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("count", iterations(20, soak=250))
 def test_any_configuration_is_read_or_refused(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], random: Random, count: int

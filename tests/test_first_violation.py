@@ -35,11 +35,13 @@ def in_a_child(program):
     return ["sh", "-c", '"$@"; true', "sh", sys.executable, "-c", program]
 
 
+@pytest.mark.release
 def test_the_cpu_time_of_a_child_counts_towards_the_limit(tmp_path):
     limits = Limits(cpu_seconds=0.1, memory_bytes=AMPLE.memory_bytes)
     assert run(in_a_child("while True: pass"), tmp_path, limits).exhausted == "time"
 
 
+@pytest.mark.release
 def test_the_memory_of_a_child_counts_towards_the_limit(tmp_path):
     limits = Limits(cpu_seconds=AMPLE.cpu_seconds, memory_bytes=50 * 10**6)
     program = "import signal; held = b'x' * 60_000_000; signal.pause()"
@@ -133,13 +135,14 @@ def test_stateright_gets_symmetry_wherever_our_model_declares_it(problem):
     assert MODES["dfs-symmetry"].applies_to(problem) == bool(model.symmetric())
 
 
+@pytest.mark.release
 def test_the_report_of_a_plain_check_is_read():
     found = attempt(MADE_SIMPLE, PlainCheck(), 0, AMPLE)
     # The published run has 24 steps.
     assert 20 <= found.steps <= 40
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("cargo"), reason="cargo is not installed")
 def test_stateright_finds_the_late_accept_but_only_with_three_proposals():
     assert attempt(MADE_SIMPLE, MODES["simulation"], 0, AMPLE).steps >= 20
@@ -147,7 +150,7 @@ def test_stateright_finds_the_late_accept_but_only_with_three_proposals():
         attempt(made_simple(nodes=3, numbers=2), MODES["dfs"], 0, AMPLE)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("cargo"), reason="cargo is not installed")
 @pytest.mark.parametrize("mode", ["check", "debug"])
 def test_a_search_after_the_edit_finds_the_late_accept(mode):

@@ -23,6 +23,7 @@ def blocks(language: str, page: str = GUIDE) -> list[str]:
     return re.findall(rf"^```{language}\n(.*?)^```$", page, re.M | re.S)
 
 
+@pytest.mark.release
 def test_the_examples_in_python_run(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(ROOT)
     names: dict[str, Any] = {}
@@ -56,6 +57,7 @@ def fixed_election() -> dict[str, Any]:
     return names
 
 
+@pytest.mark.release
 def test_the_fix_of_the_tutorial_works() -> None:
     fixed_election()["test_one_leader"]()
 
@@ -71,6 +73,7 @@ def test_the_examples_of_properties_apply_to_the_tutorial() -> None:
     assert report.verdicts == expected
 
 
+@pytest.mark.release
 def test_the_catalogue_can_be_blessed(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -4,6 +4,8 @@ import ast
 import re
 from pathlib import Path
 
+import pytest
+
 import splitbrain
 from benchmarks.mutation import trials
 from benchmarks.mutation.faults import GRANTS, draw, mutations_of
@@ -36,6 +38,7 @@ def test_the_faults_cover_the_table_of_the_architecture():
         assert all(f"def {function}(" in source for function in functions), file
 
 
+@pytest.mark.release
 def test_a_seed_gives_the_same_faults_and_each_changes_its_file():
     mutations = draw(PACKAGE, 40, seed=0)
     assert len(set(mutations)) == 40
@@ -45,6 +48,7 @@ def test_a_seed_gives_the_same_faults_and_each_changes_its_file():
         assert ast.dump(ast.parse(mutation.planted(source))) != ast.dump(ast.parse(source))
 
 
+@pytest.mark.release
 def test_only_a_test_that_passes_without_a_fault_can_catch_it(tmp_path, monkeypatch):
     monkeypatch.delenv("PYTEST_XDIST_WORKER", raising=False)
     package = write(tmp_path / "toy", {"quorum.py": QUORUM})

@@ -20,6 +20,7 @@ from tests.support.places import ROOT
 from tests.support.readme import README, first_check, programs
 from tests.support.systems import SYSTEMS
 from tests.tiers.follow_readme import script
+from tests.tiers.markers import marked
 
 INDEX = (ROOT / "docs/contents.md").read_text(encoding="utf-8")
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
@@ -28,7 +29,7 @@ EXAMPLE = re.compile(r"(?m)^# (holds|violated|undetermined): .*\n(splitbrain che
 EXAMPLES = [found for page in PAGES for found in EXAMPLE.findall(page.read_text(encoding="utf-8"))]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(("verdict", "line"), EXAMPLES)
 def test_an_example_has_the_verdict_in_its_comment(
     verdict: str,
@@ -59,6 +60,7 @@ def test_a_durable_vote_fixes_the_example_with_two_leaders(command, tmp_path):
     assert command("check", tmp_path / "fixed.py", "--crashes", 1, "--restarts", 1) == 0
 
 
+@pytest.mark.ci
 def test_the_catalogue_is_as_large_as_the_readme_says():
     kinds = [bug.kind for model in installed() if model.catalogue for bug in read(model).bugs]
     failures, reported = map(int, re.findall(r"over (\d+) (?:known|are reported)", README))
@@ -74,8 +76,10 @@ def test_generated_pages_match_the_models() -> None:
         assert made(text) == text, f"{page.name}: run python docs/make_pages.py"
 
 
-@pytest.mark.release(ci=1, soak=["comparison.md"])
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "page", marked(PAGES, ci=["README.md"], soak=["comparison.md"]), ids=lambda page: page.name
+)
 def test_pages_match_the_output_of_their_commands(page, full_work):
     text = page.read_text(encoding="utf-8")
     assert runpy.run_path(str(ROOT / "docs/make_pages.py"))["made"](text, search=True) == text
@@ -147,6 +151,7 @@ def test_every_exit_code_is_in_the_table() -> None:
     assert told == {*EXIT.values(), STUCK, UNREPEATED, FOUND, *KINDS, READER_GONE}
 
 
+@pytest.mark.ci
 def test_links_lead_to_files() -> None:
     for page in (*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")):
         for link in re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8")):

@@ -32,6 +32,7 @@ def test_an_edit_that_does_not_fit_is_an_error(tmp_path, text):
         Edit("a.go", "func f", "x", "").apply(tmp_path, "on")
 
 
+@pytest.mark.release
 def test_a_finding_is_judged_by_its_replay(monkeypatch):
     plan, _ = plan_of(ROW, 3)
     control, _ = plan_of(ROW, 3, control=True)
@@ -72,6 +73,7 @@ def test_only_a_stored_result_of_the_same_job_is_reused(tmp_path):
         result_of({"name": ROW, "seed": 1}, python, results)
 
 
+@pytest.mark.release
 def test_no_row_is_both_tuned_and_set_aside():
     tuning = set(rows_of("tuning"))
     set_aside = set(rows_of("set-aside"))

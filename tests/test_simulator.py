@@ -27,7 +27,7 @@ def test_a_finding_counts_only_if_its_walk_passes_without_the_fault(monkeypatch,
     assert result["found"] == ("passes" in outcomes)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_the_simulator_finds_faults_in_repeatable_walks(tmp_path, monkeypatch):
     require(["go", "mod", "download"], ROOT / "benchmarks/peers/etcd_simulator")
     # The suite's own cache folder would make Go compile its standard library again.

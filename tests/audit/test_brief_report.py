@@ -120,8 +120,10 @@ def test_a_build_script_or_a_source_file_may_be_excluded(command, name):
     )
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize(("verbose", "rows"), [(False, 3), (True, 12)])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("verbose", "rows"), [pytest.param(False, 3, marks=pytest.mark.ci), (True, 12)]
+)
 def test_clusters_that_share_a_guess_are_grouped_and_their_rows_wrap(
     project, capsys, verbose, rows
 ):

@@ -38,7 +38,7 @@ def test_the_reports_of_an_audit_are_named_and_not_read(command):
     assert codes[0] == codes[1] and "(the reports of an earlier audit): out\n" in command.out
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize("rendering", [False, pytest.param(True, marks=needs_helm)])
 @pytest.mark.parametrize("folder", ["", "db/", "charts/db/", "charts/sub/db/"])
 def test_a_cluster_beside_a_chart_is_checked(folder, rendering):
@@ -88,6 +88,7 @@ def test_each_path_that_is_not_searched_has_a_reason():
     assert {*map(str, walk.omitted)} == {*hidden[:4], "link", "a.yaml", "excluded"}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("form", ["text", "json", "junit", "sarif", "markdown"])
 def test_each_format_names_the_paths(form, command):
     write(Path(), {"vendor/compose.yml": COMPOSE})

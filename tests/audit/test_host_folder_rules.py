@@ -20,6 +20,7 @@ def sizes(rows):
     return sorted(len(row.target.cluster.servers) for row in rows)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "files",
     [
@@ -69,11 +70,13 @@ def test_a_host_that_repeats_an_id_is_reported(read, files, message):
     assert message in row.problems[0].message
 
 
+@pytest.mark.ci
 def test_variants_of_one_server_are_no_hosts(read):
     variants = dict.fromkeys(("plain/", "sasl/", "ssl/"), ORDERS[0])
     assert sizes(read(tree(edited(hosts.kafka_combined, r"://[\d.]+", "://"), variants))) == [1] * 3
 
 
+@pytest.mark.ci
 def test_a_spare_copy_of_a_host_is_no_member(read):
     files = tree(hosts.rocketmq_dledger, WORDS | {"old/": ORDERS[0]})
     assert not any(row.problems for row in read(files))
@@ -85,6 +88,7 @@ def test_sites_whose_brokers_use_the_same_names_of_zookeepers_stay_separate(read
     assert sizes(read(tree(files, *sites))) == [3, 3]
 
 
+@pytest.mark.ci
 def test_masters_with_name_servers_of_their_own_stay_separate(read):
     masters = edited(hosts.rocketmq_addressed, r"brokerId.*\nbrokerRole.*\n", "")
     files = edited(masters, "namesrvAddr.*", "namesrvAddr = localhost:9876")
@@ -95,22 +99,26 @@ def test_a_server_without_a_list_takes_the_vacant_seat(read):
     assert sizes(read(tree(ONE_UNLISTED, WORDS))) == [3]
 
 
+@pytest.mark.ci
 def test_a_server_that_is_called_standalone_takes_no_seat(read):
     folders = dict(zip(("a/", "b/", "standalone/"), ORDERS, strict=True))
     assert sizes(read(tree(ONE_UNLISTED, folders))) == [1, 2]
 
 
+@pytest.mark.ci
 def test_it_is_a_guess_that_a_server_fills_neither_of_two_vacancies(read):
     rows = read(tree(ONE_UNLISTED, *hosts.LAYOUTS["named hosts"]))
     singles = [row.target.cluster for row in rows if len(row.target.cluster.servers) == 1]
     assert [[guess.id for guess in c.guesses] for c in singles] == [["members/separate"]] * 2
 
 
+@pytest.mark.ci
 def test_equal_broker_files_are_one_group_with_its_controllers(read):
     rows = read(tree(DEPLOYMENTS["rocketmq_assigned_ids"], WORDS))
     assert [row.checks[0].spec.parameters["nodes"].value for row in rows] == [3, 3]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("form", ["{word}/", "brokers/{word}/"])
 def test_brokers_find_controllers_under_other_names_or_in_another_folder(read, form):
     addresses = r"mq\1:9878" if form == "{word}/" else r"\g<0>"
@@ -121,6 +129,7 @@ def test_brokers_find_controllers_under_other_names_or_in_another_folder(read, f
     assert sizes(read(brokers | tree(hosts.rocketmq_controllers, controllers))) == [6, 6]
 
 
+@pytest.mark.ci
 def test_hosts_of_two_clusters_may_alternate(read):
     clusters = placed(ORDERS, "{0.number}a/"), placed(USERS, "{0.number}b/")
     rows = read(tree(DEPLOYMENTS["rocketmq_default_names"], *clusters))
@@ -130,6 +139,7 @@ def test_hosts_of_two_clusters_may_alternate(read):
     assert endings == [{"a"}, {"b"}]
 
 
+@pytest.mark.ci
 def test_the_name_of_a_service_does_not_join_two_clusters(read):
     assert sizes(read(tree(hosts.etcd_compose, *hosts.LAYOUTS["side by side"]))) == [3, 3]
 

@@ -5,6 +5,7 @@ import pytest
 from splitbrain.audit.checking import describe
 from tests.support.host_folders import DEPLOYMENTS, LAYOUTS, tree
 from tests.support.systems import with_unread, write
+from tests.tiers.markers import marked
 
 #: These systems group broadly, and their checks then select the nodes of each cluster.
 DIVIDED_LATER = ("redis_sentinel", "eureka")
@@ -25,8 +26,8 @@ def rows_of(folder, deployment, layout):
     return sorted(results), members
 
 
-@pytest.mark.release(ci=10, cases=300)
-@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.release
+@pytest.mark.parametrize("layout", marked(LAYOUTS, ci=["numbered"]))
 @pytest.mark.parametrize("deployment", DEPLOYMENTS)
 def test_every_layout_gives_the_same_clusters(tmp_path, deployment, layout):
     clusters = LAYOUTS[layout]

@@ -65,6 +65,7 @@ def test_exclude(tmp_path):
     assert [len(audited(tmp_path, exclude=p)) for p in ([], ["old"], ["*.yml"])] == [2, 1, 0]
 
 
+@pytest.mark.release
 def test_an_unreadable_file_counts_only_if_it_looks_like_a_supported_system(tmp_path):
     outside = write(tmp_path, {"secret.yml": NODE}) / "secret.yml"
     files = {"a.yml": NODE, "node_modules/b.yml": NODE, "large.json": " " * (MOST_BYTES + 1)}

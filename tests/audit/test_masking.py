@@ -52,6 +52,7 @@ LIST = ("audit", "compose.yml", "--list", "--verbose")
 CHECK = ("check", "elasticsearch", "--config", "compose.yml", "--workers", 1)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "value"),
     [
@@ -69,7 +70,6 @@ def test_an_invalid_value_from_the_environment_is_masked(name, value, command, m
     assert "***" in text and not re.search("(?i)zebra|quokka", text)
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("source", ["environment", "file"])
 def test_names_in_reports_diagrams_and_file_names_are_masked(source, command, monkeypatch):
     if source == "file":
@@ -175,6 +175,7 @@ def test_a_new_field_is_masked_but_identifiers_and_real_paths_are_not():
     )
 
 
+@pytest.mark.release
 def test_braces_in_a_sarif_message_are_doubled(command):
     write(Path(), compose(quorum="{0}"))
     assert command("audit", "compose.yml", "--format", "sarif") == 10

@@ -232,6 +232,7 @@ def test_a_script_is_followed_only_if_it_can_concern_a_system(script, followed):
     assert script_filter(sources, SYSTEMS)(sources[0]) == followed
 
 
+@pytest.mark.release
 @given(st.lists(st.sampled_from([*"abcdefghi|. \n", "De", "x.y"]), max_size=8).map("".join))
 def test_the_scan_of_long_texts_agrees_with_re(text):
     for pattern in (r"ab?c|\bde*f|g{0,2}h[|]i", "(?m)^a|b$", r"x\.y|(?:a|b) c+|\bd(?!e)", "a|"):

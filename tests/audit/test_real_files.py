@@ -36,7 +36,7 @@ def test_no_deployment_goes_unreported(folder):
     assert audited(folder) or inventory(folder).found.problems
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_the_page_shows_the_diagram_that_the_command_draws(command, tmp_path, monkeypatch):
     page = (ROOT / "docs/operators/check-my-cluster.md").read_text(encoding="utf-8")
     (tmp_path / "examples").symlink_to(ROOT / "examples")

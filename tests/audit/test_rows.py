@@ -296,7 +296,6 @@ LAYOUTS = {
 }
 
 
-@pytest.mark.release(ci=11)
 @pytest.mark.parametrize(("files", "relation"), LAYOUTS.values(), ids=LAYOUTS)
 def test_the_relation_that_takes_a_files_row(tmp_path, files, relation):
     found = inventory(write(tmp_path, files))

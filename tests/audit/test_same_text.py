@@ -35,6 +35,7 @@ def test_every_format_says_what_remains_after_a_fix(capsys):
         assert "Still possible, but no longer an error: data loss (restart)." in text
 
 
+@pytest.mark.release
 def test_every_format_explains_a_violation_that_is_only_a_warning(capsys):
     meaning = "(warning) means that the cluster stops safely"
     stops = judged(

@@ -164,7 +164,7 @@ def test_paths_name_test_folders_and_the_rest_is_listed(command):
     assert "not searched (not among the paths of the settings file): other" in command.out
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("line", "code"),
     [
@@ -297,6 +297,7 @@ def test_an_accepted_guess_becomes_a_declaration(command):
     assert "files/sample no longer occurs" in command.err
 
 
+@pytest.mark.release
 def test_only_the_accepted_error_of_the_named_file_is_accepted(command):
     unsafe = "discovery.zen.ping.unicast.hosts: a, b\ndiscovery.zen.minimum_master_nodes: 1\n"
     entry = 'accepted = [{finding = "%s", file = "a", reason = "a toy"}]'

@@ -112,7 +112,6 @@ def test_rewriting_keeps_everything_else(ring: Model) -> None:
     assert rewrite(catalogue, {}) == CATALOGUE
 
 
-@pytest.mark.release(ci=11)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: str(model.name))
 def test_the_rows_of_every_installed_model_can_be_run(model: Model) -> None:
     if model.catalogue is None:

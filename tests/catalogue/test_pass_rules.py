@@ -28,6 +28,7 @@ def change_explorations(monkeypatch, **fields):
     )
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("row", "old", "new", "problem"),
     [
@@ -85,6 +86,7 @@ def test_an_interruption_is_no_result(ring, monkeypatch, command):
     assert command("regress", "--model", ring, "--jobs", 1) == 130
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("old", "new", "problem"),
     [
@@ -100,6 +102,7 @@ def test_a_stored_trace_must_belong_to_its_row(blessed, tmp_path, old, new, prob
     assert problem in str(regression.run(blessed, BUG).stale)
 
 
+@pytest.mark.ci
 def test_a_stored_trace_must_be_a_shortest_one(blessed, tmp_path):
     (file,) = tmp_path.rglob("*.trace")
     file.write_bytes(file.read_bytes() + b"  3  n2 pass_on\n")
@@ -112,6 +115,7 @@ def test_one_failed_row_fails_the_json_report(ring, command):
     assert result["exit_code"] == 30
 
 
+@pytest.mark.ci
 def test_a_control_holds_if_its_fix_forbids_every_step(tmp_path, command):
     guard = "when=lambda s: s.holds", "when=lambda self, s: s.holds and self.keep"
     model = write_model(tmp_path, guard)

@@ -25,6 +25,7 @@ if __name__ == "__main__":
 """
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("method", ["fork", pytest.param("forkserver", marks=pytest.mark.release)])
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL, signal.SIGINT])
 def test_workers_exit_with_their_parent(number, method, tmp_path):
@@ -130,6 +131,7 @@ def output_of(script):
     return subprocess.check_output([sys.executable, "-c", script], text=True, timeout=HUNG)
 
 
+@pytest.mark.release
 def test_ctrl_c_at_any_moment_ends_the_pool():
     assert int(output_of(INTERRUPTED_EVERYWHERE)) > 20
 

@@ -5,14 +5,15 @@ import pytest
 from splitbrain.catalogue.catalogue import read
 from splitbrain.catalogue.regression import run
 from splitbrain.loading.registry import installed
+from tests.tiers.markers import marked
 
 CATALOGUES = [read(model) for model in installed() if model.catalogue]
-#: The README's tier has each model's smallest bug, unless its control takes more transitions.
-README_TRANSITIONS = 10_000
+#: CI has each model's smallest bug, unless its control takes more transitions.
+CI_TRANSITIONS = 10_000
 
 
 def smallest_bug(catalogue):
-    small = [bug for bug in catalogue.bugs if bug.control_transitions <= README_TRANSITIONS]
+    small = [bug for bug in catalogue.bugs if bug.control_transitions <= CI_TRANSITIONS]
     return min(small, key=lambda bug: (bug.slow, bug.control_transitions), default=None)
 
 
@@ -21,20 +22,30 @@ SLOW = [each.full_name(row) for each in CATALOGUES for row in each.rows if row.s
 ALL = [each.full_name(row) for each in CATALOGUES for row in each.rows]
 
 
-@pytest.mark.ci(readme=8)
+@pytest.mark.ci
 @pytest.mark.parametrize("name", [name for name in SMALLEST if name not in SLOW])
 def test_the_smallest_bug_of_a_model_is_as_expected(name):
     assert not run(*name.split("/")).problems
 
 
-@pytest.mark.release(ci=4)
-@pytest.mark.parametrize("name", [name for name in ALL if name not in SMALLEST + SLOW])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        [name for name in ALL if name not in SMALLEST + SLOW],
+        ci=[
+            "etcd-membership/second-member-never-starts",
+            "non-blocking-commit/three",
+            "redis-cluster/one-master-stops-all",
+        ],
+    ),
+)
 def test_a_row_is_as_expected(name):
     assert not run(*name.split("/")).problems
 
 
 # Only a row that takes over a minute may be left to the soak.
-@pytest.mark.release(ci=1, soak=["kafka/five-reduced", "mongodb/five-reduced"])
-@pytest.mark.parametrize("name", SLOW)
+@pytest.mark.release
+@pytest.mark.parametrize("name", marked(SLOW, soak=["kafka/five-reduced", "mongodb/five-reduced"]))
 def test_a_slow_row_is_as_expected(name):
     assert not run(*name.split("/")).problems

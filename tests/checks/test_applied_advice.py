@@ -128,7 +128,7 @@ def draft(command, tmp_path):
 # -- something grows -------------------------------------------------------------------------------
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("first", "following", "condition"),
     [
@@ -155,7 +155,7 @@ def test_no_limit_is_printed_for_a_field_that_may_be_none(draft, command):
     assert "Count the firings of the timer ping in a new field" in command.out
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("decorator", [*WHOLE_RUNS, "eventually"])
 def test_the_printed_guard_gives_a_verdict_and_passes_lint(draft, command, decorator):
     draft.write(decorator)
@@ -193,6 +193,7 @@ def test_the_limit_that_lint_prints_keeps_the_scope(draft, command):
     assert "searched 3 distinct states" in command.out
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("network", "edits"), [("bag", {}), ("fifo", {}), ("bag", {"heard=1": "heard=1 - s.heard"})]
 )
@@ -239,7 +240,7 @@ def test_no_depth_is_offered_for_recoverability(draft, command):
 # -- a bound leaves a goal open ----------------------------------------------------------------------
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize("decorator", [*WHOLE_RUNS, "eventually"])
 def test_a_limit_that_prevents_a_verdict_becomes_a_guard(draft, command, decorator):
     draft.write(decorator, {GUARD: LIMITED})
@@ -279,7 +280,6 @@ def test_a_state_constraint_that_prevents_a_verdict_is_replaced(draft, command, 
 # -- outages ---------------------------------------------------------------------------------------
 
 
-@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("decorator", "fault"),
     [
@@ -333,7 +333,6 @@ def test_the_goal_must_be_met_in_every_initial_state(draft, command, starts, is_
     assert ("goal checks nothing" in command.err) == is_named
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("edits", "advice"),
     [

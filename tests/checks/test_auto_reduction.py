@@ -28,6 +28,7 @@ from tests.checks.dials import (
     WithFailingClaim,
     WithUnknownNode,
 )
+from tests.tiers.markers import marked
 
 ALL = frozenset(REDUCTIONS)
 DIALS = f"{dials.__file__}:Dials"
@@ -137,6 +138,7 @@ def test_a_passing_report_names_the_default_reductions_only_if_verbose(early, co
     assert "reductions: symmetry, dead-messages, deferred-replies" in command.out
 
 
+@pytest.mark.release
 def test_text_json_and_python_have_one_default(early, command):
     report = check(Dials())
     assert (report.verdict, report.distinct, report.reductions) == ("holds", 35, ["symmetry"])
@@ -162,7 +164,6 @@ def test_an_engine_or_a_limit_keeps_the_default(early, command, option):
     assert command.json("check", DIALS, option)["distinct"] == 35
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("option", "is_symmetric"), [("--symmetry", True), ("--no-symmetry", False)]
 )
@@ -177,6 +178,7 @@ def test_a_search_that_cannot_begin_again_stays_plain(early, command):
     assert command.json("check", DIALS, "--search=dfs")["distinct"] == 5**3
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("option", ["checkpoint", "spill"])
 def test_a_stored_search_begins_again_too(early, command, tmp_path, option):
     assert check(Dials(), **{option: tmp_path / "python"}).distinct == 35
@@ -196,6 +198,7 @@ def test_a_contradicting_option_is_refused(command, option):
     assert "--auto-reduce cannot be combined with" in command.err
 
 
+@pytest.mark.release
 def test_a_counterexample_after_the_change_replays(early, command, tmp_path):
     trace = str(tmp_path / "bug.trace")
     assert command("check", "paxos:PrefersOwnValue", "--quiescent-faults", "--out", trace) == 12
@@ -203,14 +206,19 @@ def test_a_counterexample_after_the_change_replays(early, command, tmp_path):
     assert command("replay", trace) == 0
 
 
+@pytest.mark.release
 def test_a_sweep_obeys_no_reduce(command, monkeypatch):
     monkeypatch.setattr("splitbrain.cli.commands.sweep.STATES_BEFORE_REDUCTIONS", 8)
     assert command("sweep", "paxos", "--over=ballots=2", "--no-reduce", "--json") == 0
     assert "17593" in command.out
 
 
-@pytest.mark.release(ci=1, cases=6)
-@pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "model",
+    marked(installed(), release=["bully", "etcd-membership", "kraft", "patroni"]),
+    ids=lambda model: model.name,
+)
 def test_the_catalogue_keeps_its_verdicts(monkeypatch, model):
     """Few rows are large, so the change is forced."""
     reduce_after(monkeypatch, 400)
@@ -239,6 +247,7 @@ def test_many_distinct_parts_start_the_reductions_at_one_point_in_both_engines(m
         assert reduced_after("reference") == reduced_after("table") == expected
 
 
+@pytest.mark.release
 def test_a_plain_checkpoint_resumes_with_reduce(command, tmp_path):
     """A stored checkpoint of --reduce can be plain, if its model declared no symmetry."""
     assert command(*PAXOS, "--max-states=20", "--checkpoint", tmp_path) == 20

@@ -65,6 +65,7 @@ def checked(model, **scope):
     return sb.check(model, engine="reference", **scope)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("model", "scope", "row", "wider"),
     [
@@ -114,6 +115,7 @@ def world(self):
 """
 
 
+@pytest.mark.ci
 def test_what_a_hint_names_has_no_part_in_any_run(tmp_path):
     results = []
     for name, members in (("plain", ""), ("hinted", NO_EFFECT)):
@@ -133,6 +135,7 @@ def test_what_a_hint_names_has_no_part_in_any_run(tmp_path):
         assert hint in text
 
 
+@pytest.mark.ci
 def test_a_note_is_no_assumption():
     result = checked(Stepping(), failed_disks=1)
     assert result.report.notes[0].startswith("a failed disk stops its node")
@@ -161,6 +164,7 @@ def patched(tmp_path, monkeypatch, one_hash_seed):
     return load
 
 
+@pytest.mark.ci
 def test_the_order_of_sets_is_tested_with_a_patched_constant(patched):
     with pytest.raises(ModelError, match="depends on the order"):
         checked(patched("(lambda ids: next(iter(ids)))"))
@@ -171,6 +175,7 @@ def test_a_patched_constant_does_not_prevent_a_pass(patched):
     assert (result.verdict, result.report.notes) == ("holds", ())
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("peers", "verdict"), [("{s.id}", "undetermined"), ("[s.id]", "holds")])
 def test_an_untested_order_gives_no_pass_to_a_model_with_sets(
     tmp_path, monkeypatch, one_hash_seed, peers, verdict

@@ -184,7 +184,7 @@ def features_of(name):
     return [feature for feature in FEATURES if feature != "hunt" or name in HUNTED]
 
 
-@pytest.mark.release(ci=1, cases=24)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "first"), [(name, first) for name in MODELS for first in features_of(name)[:-1]]
 )

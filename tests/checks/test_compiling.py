@@ -58,6 +58,7 @@ def test_a_short_search_stays_on_drafts_and_adds_its_time(drafts):
     assert cache.add_seconds_on_drafts.call_args.args[0] > 0
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("seconds", "started"), [(None, [False]), (3600, [False]), (29, [])])
 def test_a_long_search_optimises_once_if_its_limit_allows(drafts, monkeypatch, seconds, started):
     monkeypatch.setattr(compiling, "ONE_SEARCH_SECONDS", 0)
@@ -128,7 +129,7 @@ def test_the_time_on_drafts_adds_up_if_it_can_be_stored(monkeypatch, tmp_path):
     assert cache.earlier_seconds_on_drafts.__wrapped__() == 3.5
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("optimises", [False, True])
 def test_real_drafts_give_the_published_counts(tmp_path, monkeypatch, optimises):
     (tmp_path / "sitecustomize.py").write_text(FRESH.format(0.1 if optimises else 3600))

@@ -72,6 +72,7 @@ def assert_doubts(result, text):
     assert f"write sorted({text})" in " ".join(str(error.value).split())
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("constants", "text"),
     [
@@ -97,10 +98,12 @@ def test_a_library_may_get_a_sorted_set(checked):
     assert checked("X = click.Choice(sorted(NAMES)).choices[len(NAMES) - 1]").verdict == "holds"
 
 
+@pytest.mark.ci
 def test_the_seeds_vary_the_other_constants_of_a_module(checked):
     assert checked("X = first(NAMES)", is_local=False).verdict == "holds"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "constants",
     [
@@ -115,6 +118,7 @@ def test_a_constant_without_such_an_order_holds_without_a_note(checked, constant
     assert (result.verdict, result.report.notes) == ("holds", ())
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "constants",
     [
@@ -129,6 +133,7 @@ def test_a_statement_that_writes_does_not_run_again(checked, tmp_path, constants
     assert (tmp_path / "runs").read_text() == "x"
 
 
+@pytest.mark.ci
 def test_a_statement_that_patches_a_shared_object_does_not_run_again(checked, monkeypatch):
     monkeypatch.setattr(check, "runs", 0, raising=False)
     checked("check.runs += 1\nX = check.runs")

@@ -55,6 +55,7 @@ KINDS = [
 ]
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_goal_of_any_kind_needs_a_running_node(engine, kind):
@@ -64,6 +65,7 @@ def test_a_goal_of_any_kind_needs_a_running_node(engine, kind):
     sb.check(standby(kind(has_leader), fails_over=True), engine=engine).assert_holds()
 
 
+@pytest.mark.ci
 def test_a_witness_needs_a_running_node():
     def is_reset(nodes):
         return any(node.leads and not node.is_ready for node in nodes)
@@ -103,6 +105,7 @@ def if_it_is_there(nodes):
     return all(node.leads for node in nodes if node.id.number == 1)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "function",
     [by_unpacking, by_search, despite_an_exemption, by_counting_followers, if_it_is_there],
@@ -171,16 +174,19 @@ def last_is_ready(nodes):
     return nodes[2].is_ready
 
 
+@pytest.mark.ci
 def test_a_goal_that_does_not_depend_on_the_crashed_node_holds():
     sb.check(standby(sb.at_rest(skips_the_crashed))).assert_holds()
     sb.check(standby(sb.at_rest(last_is_ready)), crashes={"n1": 1}).assert_holds()
     sb.check(standby(sb.at_rest(by_unpacking), fails_over=True)).assert_holds()
 
 
+@pytest.mark.ci
 def test_an_exempt_outage_needs_no_running_node():
     sb.check(standby(sb.at_rest(holds="with-all-nodes")(has_leader))).assert_holds()
 
 
+@pytest.mark.ci
 def test_the_field_up_decides_it():
     def has_running_leader(nodes):
         return has_leader([node for node in nodes if node.up])
@@ -207,7 +213,7 @@ class Unfailing(type(standby(sb.at_rest(holds="with-majority")(has_leader)))):
     environment = sb.Environment()
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 def test_a_deep_check_does_not_pass():
     report = sb.deep_check(Unfailing(), partitions=0, pauses=0, drops=0, workers=1)
     assert (report.grades["base"], report.verdict) == ("holds", "undetermined")

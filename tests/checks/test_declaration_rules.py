@@ -100,7 +100,7 @@ def write(tmp_path):
     return write_model
 
 
-@pytest.mark.release(readme=10, ci=29)
+@pytest.mark.ci
 @pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
 def test_a_property_that_a_subclass_adds_is_checked(model):
     @invariant
@@ -134,13 +134,14 @@ def forgotten(views):
 """
 
 
+@pytest.mark.ci
 def test_a_property_missing_from_the_default_properties_is_named(command, write):
     body = "properties = (harmless, forgotten)\ndef promises(self): return (harmless,)"
     assert command("check", write(FORGOTTEN, body)) == 0
     assert "because `promises` omits them: forgotten" in command.out
 
 
-@pytest.mark.release(readme=1, ci=2)
+@pytest.mark.ci
 @pytest.mark.parametrize("base", [CLAIMS, WORKER], ids=["model", "adapter"])
 @pytest.mark.parametrize("where", ["definitions", "body"])
 def test_a_property_that_no_model_lists_is_named(command, write, base, where):
@@ -156,6 +157,7 @@ def test_a_property_that_no_model_lists_is_named(command, write, base, where):
         check(find(model).protocol()).assert_holds()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("base", [CLAIMS, WORKER], ids=["model", "adapter"])
 def test_only_an_adapter_has_optional_properties(command, write, base):
     assert (
@@ -166,6 +168,7 @@ def test_only_an_adapter_has_optional_properties(command, write, base):
     assert unlisted == (["forgotten"] if base is CLAIMS else [])
 
 
+@pytest.mark.ci
 def test_a_property_of_another_model_is_not_named(command, write):
     other = f"{FORGOTTEN}\n@frozen\nclass Other(Claims):\n    properties = (forgotten,)"
     assert command("check", write(other)) == 0
@@ -197,12 +200,14 @@ def test_durable_in_a_nested_record_is_refused_once_it_matters(command, write, f
     assert f"durable() has no effect on Disk.term, because a crash {problem}" in command.err
 
 
+@pytest.mark.ci
 def test_a_copy_of_a_local_state_may_be_volatile(command, write):
     classes = "@frozen\nclass Server(Node):\n    copy: object = None\n    term: int = durable(0)"
     model = write(classes, "def initial(self, id): return Server(id, copy=Server(id))")
     assert command("check", model, "--crashes=1") == 0
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "options",
     [{}, {"engine": "table"}, {"search": "dfs"}, {"reduce": True}, {"crashes": 1, "restarts": 1}],
@@ -216,6 +221,7 @@ def test_a_search_without_a_step_is_vacuous(write, options):
         report.assert_holds()
 
 
+@pytest.mark.ci
 def test_a_restart_is_no_step_of_an_adapter(command, write):
     model = write(body="@timeout(when=lambda self: False)\ndef take(self): pass", base=WORKER)
     assert command("check", model, "--crashes=1", "--restarts=1") == 21
@@ -238,6 +244,7 @@ def with_condition(write, condition):
     return write(definitions, "properties = (mine,)")
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "condition",
     [
@@ -261,6 +268,7 @@ def test_a_condition_that_cannot_fail_is_vacuous(command, write, condition):
         assert "cannot fail" in command.out
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "condition",
     [
@@ -289,6 +297,7 @@ def claim(self, s):
 """
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("option", ["--engine=reference", "--engine=table", "--reduce"])
 def test_a_line_that_never_ran_is_named(command, write, tmp_path, option):
     assert command("check", write(body=DEAD_BRANCH), option) == 0
@@ -296,12 +305,14 @@ def test_a_line_that_never_ran_is_named(command, write, tmp_path, option):
     assert f"handlers that never ran: mine.py:{lines.index('return ()') + 1}\n" in command.out
 
 
+@pytest.mark.ci
 def test_an_assertion_hides_no_later_line(command, write):
     body = DEAD_BRANCH.replace("return ()", "assert s.leads\n        return ()")
     assert command("check", write(body=body)) == 0
     assert "never ran" in command.out
 
 
+@pytest.mark.ci
 def test_a_line_that_only_initial_runs_is_not_named(command, write):
     helper = "def reset(s, is_new):\n    if is_new:\n        return s\n    return Node(s.id, True)"
     body = """
@@ -316,6 +327,7 @@ def test_a_line_that_only_initial_runs_is_not_named(command, write):
     assert "never ran" not in command.out
 
 
+@pytest.mark.ci
 def test_a_sample_of_the_calls_is_called_one(command, write, monkeypatch):
     monkeypatch.setattr("splitbrain.checks.diagnosis.unrun_lines.MAX_CALLS", 4)
     assert command("check", write(body=DEAD_BRANCH)) == 0
@@ -327,6 +339,7 @@ def with_goal(write, condition):
     return write(goal, "properties = [harmless, goal]", WORKER)
 
 
+@pytest.mark.ci
 def test_a_hunt_must_meet_a_listed_goal(command, write, monkeypatch):
     monkeypatch.setattr("splitbrain.checks.hunt_runner.hunting.MAX_FURTHER_WALKS", 20)
     assert command("check", with_goal(write, "len(views[0].jobs) > 1"), *CI) == 21
@@ -335,6 +348,7 @@ def test_a_hunt_must_meet_a_listed_goal(command, write, monkeypatch):
     assert command("check", with_goal(write, "len(views[0].jobs) > 0"), *CI) == 0
 
 
+@pytest.mark.ci
 def test_a_hunt_takes_further_walks_for_evidence(command, write):
     model = with_goal(write, "[len(view.jobs) for view in views] == [0, 1, 0]")
     extended = 0
@@ -346,7 +360,7 @@ def test_a_hunt_takes_further_walks_for_evidence(command, write):
     assert "seed 0: 1 walk," in command.out
 
 
-@pytest.mark.release(readme=3, ci=5)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("owns", "exit_code"),
     [
@@ -377,6 +391,7 @@ def test_a_property_that_compares_an_id_with_its_name_is_named(command, write):
     assert "compare str(id) at mine.py:" in command.out
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("rare", "is_named"), [(2, False), (9, True)])
 def test_a_line_that_only_a_skipped_call_runs_is_not_named(
     command, write, monkeypatch, rare, is_named

@@ -28,6 +28,7 @@ from splitbrain.search.request import REDUCTIONS
 from tests.checks import voting
 from tests.checks.voting import Beating, Deaf, Echoing, Election, Favourite, Ordered, ticking
 from tests.support.verdicts import next_step, table_of
+from tests.tiers.markers import marked
 
 
 def plan_of(model, **scope):
@@ -59,6 +60,7 @@ def test_a_violation_is_announced_only_if_no_pass_can_withdraw_it(reduce, is_ann
     assert announced == {is_announced}
 
 
+@pytest.mark.release
 def test_counts_include_the_search_before_the_reductions(monkeypatch, command):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 50)
     earlier = []
@@ -120,7 +122,6 @@ def test_symmetry_is_found_for_the_nodes_that_are_alike(model, names):
     assert [" ".join(map(str, group)) for group in groups] == names
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     "options",
     [["--engine=reference"], ["--engine=table"], ["--engine=table", "--search=dfs"]],
@@ -202,7 +203,7 @@ def test_the_diagnosis_takes_only_its_share_of_the_time():
 # -- a stopped check -------------------------------------------------------------------------------
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_no_covered_run_is_a_counterexample(engine):
     @splitbrain.invariant()
@@ -259,7 +260,7 @@ def test_a_stopped_check_says_what_it_covered(command, options, text):
     assert text in command.out
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
@@ -346,6 +347,7 @@ def test_without_a_smaller_scope_the_limit_is_raised(command):
 # -- a pass ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "options",
     [[], ["--engine=table"], ["--reduce"], ["--network=set"], ["--network=set", "--reduce"]],
@@ -396,8 +398,14 @@ def test_an_incomplete_search_names_nothing():
     assert inactivity(report) == ([], [], [])
 
 
-@pytest.mark.release(ci=1, cases=12)
-@pytest.mark.parametrize("name", [model.name for model in installed()])
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        [model.name for model in installed()],
+        release=["bully", "elasticsearch", "eureka-cluster", "mongodb", "paxos", "redis-cluster"],
+    ),
+)
 def test_shipped_models_get_no_remark(name):
     plan = choose(name, (), None, (), (), all_properties=False).plan
     assert growing(plan.system()) == ()

@@ -41,6 +41,7 @@ def reduced_after(**options):
     return check(EPaxos(ballots=2), reduce="auto", max_states=3_000, **options).report.reduced_after
 
 
+@pytest.mark.release
 def test_the_sample_does_not_depend_on_the_engine(sampling, monkeypatch):
     estimates = []
 
@@ -70,6 +71,7 @@ def test_only_a_search_that_will_be_long_changes(sampling, monkeypatch, size, ch
     assert (reduced_after() is not None) == changes
 
 
+@pytest.mark.release
 def test_a_plain_model_changes_before_a_million_states():
     report = check(EPaxos(), reduce="auto")
     assert (report.verdict, report.distinct) == ("holds", 2_158)

@@ -54,7 +54,7 @@ def told(report: Report) -> tuple[Any, ...]:
     return counts.distinct, counts.transitions, counts.depth, counts.coverage, verdicts, lengths
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("broken", [False, True])
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_a_search_that_proves_large_moves_to_the_tables(
@@ -94,7 +94,6 @@ class Compiling:
         return self.looks < 0
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("looks", "engine"), [(2, "table"), (10**6, "reference")])
 def test_a_search_goes_on_while_its_code_is_compiled(
     monkeypatch: pytest.MonkeyPatch, looks: int, engine: str
@@ -108,7 +107,6 @@ def test_a_search_goes_on_while_its_code_is_compiled(
     assert started.asked == "bfs" and started.ended
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("python", ["/no/such/python", "/bin/false"])
 def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], python: str
@@ -122,6 +120,7 @@ def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     assert capsys.readouterr().err.count("could not be compiled") == 1
 
 
+@pytest.mark.release
 def test_a_short_search_compiles_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     started = Compiling(0)
     monkeypatch.setattr(engines, "COMPILE_AFTER_SECONDS", 3600)
@@ -169,6 +168,7 @@ def many() -> tuple[Property, ...]:
     return tuple(evolve(invariant()(never), name=f"never_{n}") for n in range(31))
 
 
+@pytest.mark.release
 def test_a_model_that_outgrows_the_tables_stays_on_the_reference_engine(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -180,6 +180,7 @@ def test_a_model_that_outgrows_the_tables_stays_on_the_reference_engine(
         check(evolve(plan(engine="table"), properties=many()))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("broken", [False, True])
 def test_many_random_walks_move_to_the_tables(
     monkeypatch: pytest.MonkeyPatch, broken: bool
@@ -236,6 +237,7 @@ def test_a_limit_of_few_states_ends_the_first_engine(monkeypatch: pytest.MonkeyP
     assert (report.engine, report.exploration.stopped) == ("table", StopReason("states", 500))
 
 
+@pytest.mark.release
 def test_the_command_line_chooses(capsys: pytest.CaptureFixture[str]) -> None:
     found = {}
     for engine in ("table", "reference"):
@@ -246,6 +248,7 @@ def test_the_command_line_chooses(capsys: pytest.CaptureFixture[str]) -> None:
     assert [found["table"][k] for k in same] == [found["reference"][k] for k in same]
 
 
+@pytest.mark.release
 def test_a_search_whose_tables_grow_too_large_goes_on_without(
     command: Command, monkeypatch: pytest.MonkeyPatch
 ) -> None:

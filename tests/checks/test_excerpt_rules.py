@@ -111,6 +111,7 @@ def run_test(tmp_path, monkeypatch):
     return run
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("case", COPIED)
 def test_a_dependence_in_a_test_is_found_without_a_process(run_test, case):
     with pytest.raises(ModelError, match="the result depends on the order"):
@@ -152,8 +153,8 @@ AFTER_RESTART = (
 )
 
 
-@pytest.mark.release(readme=1, cases=2)
-@pytest.mark.parametrize("place", ["script", "function"])
+@pytest.mark.release
+@pytest.mark.parametrize("place", [pytest.param("script", marks=pytest.mark.ci), "function"])
 def test_a_deep_check_finds_a_dependence_that_needs_a_fault(tmp_path, monkeypatch, place):
     def verdict(model):
         report = deep_check(model(), workers=1)
@@ -181,8 +182,14 @@ def print_error_in_worker(cls):
 """
 
 
-@pytest.mark.release(ci=1, cases=2)
-@pytest.mark.parametrize("command", [["test_shop.py"], ["-c", "import test_shop as t; t.main(2)"]])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "command",
+    [
+        pytest.param(["test_shop.py"], marks=pytest.mark.ci),
+        ["-c", "import test_shop as t; t.main(2)"],
+    ],
+)
 def test_a_worker_copies_such_a_model_too(tmp_path, command):
     """Other hash seeds would not find this dependence, because the set has integers."""
     body = indent(f"{MODEL.replace('PICK', ARBITRARY)}\nprint_error_in_worker(Model)", "  ")

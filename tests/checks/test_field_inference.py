@@ -96,7 +96,7 @@ KINDS = {
 }
 
 
-@pytest.mark.release(ci=11)
+@pytest.mark.release
 @engines
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_plain_property_is_called_as_often_as_a_declared_one(kind, engine, monkeypatch):
@@ -220,6 +220,7 @@ def test_a_step_that_keeps_the_guessed_fields_is_evaluated(engine):
     assert verdict(prop, engine=engine) == "violated"
 
 
+@pytest.mark.release
 @engines
 def test_a_history_counts_the_steps_that_keep_the_guessed_fields(engine):
     steps = sb.history(0)(lambda seen, before, after: seen + (before is not None))
@@ -352,6 +353,7 @@ def is_quiet(old, new):
     return not any(view.is_loud() for view in new)
 
 
+@pytest.mark.release
 @engines
 @pytest.mark.parametrize(
     "prop",

@@ -42,6 +42,7 @@ def nothing_arrives(views):
     return not any(view.y for view in views)
 
 
+@pytest.mark.ci
 @pytest.mark.usefixtures("eagerly")
 @pytest.mark.parametrize("name", FINISHING_CONDITIONS)
 def test_a_model_that_needs_a_condition_keeps_its_verdicts(name):
@@ -74,6 +75,7 @@ class TwoBeats(Pair):
 ECHOES = {"network": "set", "reduce": ["dead-messages", "echoes"]}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_all_echoes_of_a_state_are_one_step(engine):
     report = sb.check(with_properties(TwoBeats, nothing_fails), engine=engine, **ECHOES)
@@ -94,6 +96,7 @@ def test_a_run_through_echoes_is_rebuilt(engine):
     assert sorted(steps_of(report)) == ["Bit", "Bit", "Bit", "high", "low"]
 
 
+@pytest.mark.ci
 def test_endless_echoes_are_given_up(monkeypatch):
     class Answers(Pair):
         @sb.timeout(when=lambda s: s.x < 3)
@@ -129,6 +132,7 @@ def attempts(monkeypatch):
     monkeypatch.setattr(Turns, "ends_ordinary", lambda self, symmetry, totals: True)
 
 
+@pytest.mark.ci
 @pytest.mark.usefixtures("attempts")
 @pytest.mark.parametrize("network", ["bag", "fifo"])
 def test_a_pass_on_a_set_network_names_the_own_network(network):
@@ -172,6 +176,7 @@ def test_an_exception_that_needs_no_duplicate_is_reported():
     assert steps_of(report) == ["send", "Bit"]
 
 
+@pytest.mark.ci
 def test_an_exception_in_a_reduced_pass_keeps_the_reductions_and_claims_no_shortest_run():
     report = sb.check(failing(at=1), reduce=["dead-messages"])
     assert report.reductions == ["dead-messages"]
@@ -179,6 +184,7 @@ def test_an_exception_in_a_reduced_pass_keeps_the_reductions_and_claims_no_short
     assert report.report.decisive[0].found
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("limit", "value"), [("FIRST_WORK", 1_000), ("MAX_LEVELS", 20)])
 def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch, limit, value):
     class Endless(Copies):
@@ -211,6 +217,7 @@ def nobody_jumps(views):
     return not any(view.y for view in views)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("option", [{"reduce": True}, {"symmetry": True}], ids=str)
 def test_a_symmetry_needs_no_declaration(option):
     model = with_properties(Climbs, nobody_jumps)
@@ -219,6 +226,7 @@ def test_a_symmetry_needs_no_declaration(option):
     assert (report.distinct, sb.check(model, requests=4).distinct) == (9, 15)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("option", [{"reduce": True}, {"symmetry": True}], ids=str)
 def test_a_wrong_guess_is_no_error(monkeypatch, option):
     monkeypatch.setattr(likeness, "_WALK_COUNT", 0)
@@ -228,6 +236,7 @@ def test_a_wrong_guess_is_no_error(monkeypatch, option):
     assert not report.report.dropped
 
 
+@pytest.mark.ci
 def test_a_wrong_guess_ends_its_search_early(monkeypatch):
     class Diverges(Climbs):
         @sb.request()
@@ -258,6 +267,7 @@ def test_a_limit_on_the_depth_rests_on_no_guess(monkeypatch):
     assert sb.check(model, requests=30, depth=11, symmetry=True).verdict == "violated"
 
 
+@pytest.mark.ci
 def test_a_value_that_cannot_be_renamed_only_prevents_the_guess():
     @frozen
     class Link:
@@ -275,11 +285,13 @@ def test_a_value_that_cannot_be_renamed_only_prevents_the_guess():
     sb.check(with_properties(Links, nothing_fails), reduce=True).assert_holds()
 
 
+@pytest.mark.ci
 def test_a_found_group_has_few_renamings():
     report = sb.check(with_properties(Climbs, nobody_jumps, nodes=9), requests=1, reduce=True)
     assert [len(group) for group in report.report.plan.found_groups] == [6]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("is_declared", [False, True])
 @pytest.mark.parametrize("lucky", [N1, N2], ids=str)
 def test_a_goal_at_rest_needs_the_symmetry_beyond_the_limits(lucky, is_declared):
@@ -303,6 +315,7 @@ def test_a_goal_at_rest_needs_the_symmetry_beyond_the_limits(lucky, is_declared)
     assert report.verdict == "undetermined"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("voter", ["n1", "n2"])
 def test_a_voter_is_not_interchangeable_with_another_process(voter):
     @sb.recoverable(holds="with-majority")
@@ -358,6 +371,7 @@ class Streams(Pair):
         return Outcome(evolve(s, y=msg.number)) if msg.number == s.y + 1 else ()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("engine", "workers"), [("reference", 1), ("table", 2)])
 def test_a_pass_that_removes_an_early_message_ends_at_once(monkeypatch, engine, workers):
     monkeypatch.setattr(pass_schedule, "MIN_STATES", 4)

@@ -15,6 +15,7 @@ def result_of(path, **options):
     return result
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("condition", "constant"),
     [
@@ -51,6 +52,7 @@ def test_a_default_a_switch_a_variable_and_an_explanation_hold(tmp_path, conditi
     assert result_of(write_model(tmp_path, condition)).verdict == "holds"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("condition", "field"),
     [
@@ -77,6 +79,7 @@ def test_text_may_be_compared_with_a_name(tmp_path, condition, verdict):
     assert result_of(write_model(tmp_path, condition)).verdict == verdict
 
 
+@pytest.mark.ci
 def test_a_view_may_have_its_id_as_text(tmp_path):
     view = "def view(self, s): return evolve(s, id=str(s.id))"
     path = write_model(tmp_path, 'any(n.id == "n2" for n in nodes)', members=view)

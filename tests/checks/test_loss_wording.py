@@ -144,7 +144,7 @@ def unchecked_losses(plan, prop):
     return losses
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 def test_no_loss_is_both_covered_and_not_checked():
     base_plan = sb.check(Greeting()).report.plan
     for environment, properties in product(environments(), SELECTIONS):
@@ -174,7 +174,6 @@ class DeclaredSet(Greeting):
     environment = sb.Environment(network="set", links="reliable")
 
 
-@pytest.mark.ci
 @pytest.mark.parametrize("name", ["safe", "settles"])
 def test_a_deep_check_does_not_say_both(command, name):
     command("check", f"{__file__}:DeclaredSet", "--deep", "--property", name, "--workers", 1)

@@ -190,6 +190,7 @@ def test_a_prefix_without_the_goal_or_cause_grants_nothing(held, prop, verdict):
     )
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", get_args(Kind))
 def test_a_hunt_passes_only_at_its_own_limits(hunted, kind):
     result = gate(explored(hunted, stopped=StopReason(kind, 1), hunt=HuntOutcome()))
@@ -273,6 +274,7 @@ def test_a_property_that_never_applied_is_a_gap(held, prop):
     assert len([*unevaluated(Monitor(held.system, [low, prop]))]) == 1
 
 
+@pytest.mark.ci
 def test_a_hunt_reports_its_unevaluated_properties_and_constant_views():
     silent = sb.invariant(about=GOAL)(low.function)
     model = variant(properties=(silent,), view=lambda self, s: evolve(s, term=0))()
@@ -407,6 +409,7 @@ def test_a_worker_must_finish_the_walk_in_which_the_time_ends(
     assert found.exploration.stopped.during == (hunting.HUNG_WORKER if is_hung else "")
 
 
+@pytest.mark.ci
 def test_a_pass_that_has_skipped_states_is_repeated():
     plan = choose("paxos", (), None, (), ["agreement"], all_properties=False).plan
     system = plan.system()

@@ -11,7 +11,7 @@ from tests.support.places import ROOT
 SERVER = ROOT / "examples/implementations/server.py"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("options", "reduction", "reason"),
     [
@@ -37,6 +37,7 @@ def test_a_reduction_that_an_option_turns_off_is_named(
             assert f"not applied: {reduction}, because " in command.out
 
 
+@pytest.mark.release
 def test_a_property_that_an_option_turns_off_is_named(command):
     assert command("check", "two-phase-commit", "--nodes", 2, "--depth", 3) == 20
     assert "can decide recoverability" in command.out
@@ -54,6 +55,7 @@ def test_symmetry_of_an_implementation_is_refused_as_such(command):
     assert "with an implementation" in command.err
 
 
+@pytest.mark.release
 def test_no_hint_advises_a_refused_option(command):
     command("check", "paxos", "--max-states", 2_000)
     assert "--search hunt" in command.out

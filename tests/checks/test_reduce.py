@@ -48,6 +48,7 @@ def test_a_plain_check_keeps_its_counts():
     assert (report.distinct, report.reductions) == (17_593, [])
 
 
+@pytest.mark.release
 def test_both_engines_remove_the_same_messages():
     reports = [
         check(Bully(), reduce=True, engine=engine).report for engine in ("reference", "table")
@@ -67,6 +68,7 @@ def test_an_unknown_reduction_is_refused():
         check(Paxos(), reduce=["dead_messages"])
 
 
+@pytest.mark.release
 def test_a_false_claim_of_symmetry_is_given_up():
     @invariant()
     def first_is_low(views):
@@ -90,10 +92,14 @@ def test_a_pass_that_is_never_confirmed_does_not_hold(engine, monkeypatch):
     assert report.reductions == [] and report.distinct == check(model).distinct
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "nodes", "why"),
-    [("multi-paxos", 3, "few nodes"), ("kraft", 4, "few deferred steps"), ("raft", 5, None)],
+    [
+        pytest.param("multi-paxos", 3, "few nodes", marks=pytest.mark.ci),
+        ("kraft", 4, "few deferred steps"),
+        ("raft", 5, None),
+    ],
 )
 def test_replies_are_deferred_only_if_that_pays(command, model, nodes, why):
     command("check", model, "--nodes", nodes, "--reduce", "--max-states", 1_100, "--json")
@@ -113,6 +119,7 @@ def test_a_long_search_gets_the_hint_once(capsys, monkeypatch):
     assert capsys.readouterr().err == "add --reduce\n"
 
 
+@pytest.mark.release
 def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     monkeypatch.setattr(sweep, "STATES_BEFORE_REDUCTIONS", 5_000)
     assert command("sweep", "paxos", "--over", "ballots=1..2", "--json") == 0
@@ -120,6 +127,7 @@ def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     assert ["--reduce" in point["command"] for point in points] == [False, True]
 
 
+@pytest.mark.release
 def test_symmetry_rests_on_the_catalogue_only_for_the_same_source_and_scope(monkeypatch, tmp_path):
     def rests(model):
         (search,) = check(model, reduce=True, properties=("agreement",)).report.searches
@@ -140,7 +148,7 @@ def test_symmetry_rests_on_the_catalogue_only_for_the_same_source_and_scope(monk
     assert not rests(Paxos())
 
 
-@pytest.mark.release(ci=45)
+@pytest.mark.release
 @pytest.mark.parametrize("model", registry.installed(), ids=lambda model: model.name)
 def test_a_shipped_model_is_not_taken_for_a_patched_one(model):
     assert not verified.is_patched(model.protocol.__module__)
@@ -178,7 +186,12 @@ ROWS = [
     for found in [catalogue.read(model)]
     for row in found.rows
 ]
-SAMPLE = {"raft/vote-without-log", "bully/leader-on-each-side"}
+
+
+def tier_of_row(found, row):
+    if found.full_name(row) in ("raft/vote-without-log", "bully/leader-on-each-side"):
+        return pytest.mark.ci
+    return pytest.mark.release if row in found.bugs[:1] and not row.slow else pytest.mark.soak
 
 
 def reduced(plan):
@@ -189,11 +202,10 @@ def reduced(plan):
         yield check_plan(plan.searched(reduce=named_reductions(EVERYTHING[1:]), symmetry=False))
 
 
-@pytest.mark.release(ci=2, cases=30)
 @pytest.mark.parametrize(
     ("found", "row"),
     [
-        pytest.param(c, row, id=name, marks=() if name in SAMPLE else pytest.mark.release)
+        pytest.param(c, row, id=name, marks=tier_of_row(c, row))
         for c, row in ROWS
         for name in [c.full_name(row)]
         if not row.reduce
@@ -215,6 +227,7 @@ def test_a_catalogue_row_keeps_its_verdicts(found, row):
         assert report.verdict == verdict
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("reply", [(True, 2), ((1, 2, 3),), ()], ids=str)
 def test_the_reply_of_a_joint_step_may_be_any_value(reply):
     @frozen

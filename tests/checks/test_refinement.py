@@ -105,7 +105,7 @@ class Cells(Protocol):
         return Outcome(evolve(s, value=mine), t=evolve(t, value=theirs))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("engine", "symmetry"), [*product(("table", "reference"), (True, False))])
 def test_random_pairs_agree_with_a_naive_search(engine, symmetry):
     results = set()
@@ -116,14 +116,13 @@ def test_random_pairs_agree_with_a_naive_search(engine, symmetry):
     assert results > {("holds", None), ("vacuous", None), ("violated", 0), ("violated", 2)}
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("nodes", "states"), [(3, 288), (6, 50_816)])
 def test_two_phase_commit_has_the_published_counts(nodes, states):
     report = check(find(TWO_PHASE).protocol(nodes=nodes), reduce=False)
     assert (report.verdict, report.distinct) == ("holds", states)
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "options", ["", "--reduce", "--search dfs", "--search random", "--search hunt"]
 )
@@ -145,6 +144,7 @@ def test_a_wrong_initial_state_is_a_counterexample_without_steps(options):
     assert Simulation.from_trace(trace, Cells).violations == {trace.property: trace.reason}
 
 
+@pytest.mark.release
 def test_a_resumed_search_is_not_vacuous(tmp_path):
     model = find(TWO_PHASE).protocol()
     assert check(model, checkpoint=tmp_path, depth=10).verdict == "undetermined"
@@ -276,7 +276,7 @@ def test_a_hidden_difference_is_found_in_keys_and_containers():
     assert not hidden_difference((1, 2), [(2, 1)])
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random", "hunt"])
 def test_a_search_from_a_run_finds_a_violation(search, command, tmp_path):
     simulation = Simulation(find(TWO_PHASE).protocol(missing=1))

@@ -79,6 +79,7 @@ def passes_of(report):
     return search.passes
 
 
+@pytest.mark.ci
 @ENGINES
 def test_a_violation_of_the_first_pass_ends_the_check(engine):
     report = checked(sends_little, reads_only_letters, engine=engine)
@@ -87,17 +88,20 @@ def test_a_violation_of_the_first_pass_ends_the_check(engine):
     assert len(last.flight) == 6, "the run has the messages that the pass had removed"
 
 
+@pytest.mark.ci
 def test_the_first_pass_of_this_model_is_refuted():
     report = checked(reads_only_letters)
     assert (verdicts(report), passes_of(report)) == (["holds"], 2)
 
 
+@pytest.mark.ci
 @ENGINES
 def test_open_properties_get_another_pass(engine):
     report = checked(*Post.properties, engine=engine, go_on=True)
     assert (verdicts(report), passes_of(report)) == (["violated", "violated", "holds"], 2)
 
 
+@pytest.mark.ci
 def test_a_run_that_cannot_be_lifted_gets_another_pass(monkeypatch):
     lift = passes.lift
     attempts = []
@@ -128,6 +132,7 @@ def test_a_limit_in_the_second_pass_does_not_lose_the_violation_of_the_first(mon
     assert (verdicts(report), passes_of(report)) == (["violated", "undetermined"], 2)
 
 
+@pytest.mark.ci
 def test_a_state_that_only_seems_quiescent_is_no_violation():
     @sb.at_rest()
     def has_read_something(nodes):

@@ -60,6 +60,7 @@ class WakesLate(Pair):
         return Outcome(evolve(s, y=1) if s.x == 3 and msg.value == 1 else s)
 
 
+@pytest.mark.ci
 def test_a_removal_before_the_checkpoint_is_refuted_after_it(tmp_path):
     plan = plan_of(WakesLate(), never_gets_1, reduce=["dead-messages"])
     whole, resumptions = interrupted_checks(plan, tmp_path)
@@ -78,6 +79,7 @@ def test_a_stored_removal_of_a_message_that_has_an_effect_refutes_the_pass():
     assert dead.is_refuted()
 
 
+@pytest.mark.ci
 def test_a_removal_beyond_the_bits_of_one_word_is_stored(tmp_path):
     # The last of these messages is the one that matters.
     model = type("InOrder", (WakesLate,), {"environment": sb.Environment(network="fifo")})(
@@ -94,6 +96,7 @@ class StartsWithABit(WakesLate):
         return [sb.Cluster((Node(N1, x=1), Node(N2)), [sb.Envelope(N1, N2, Bit(1))])]
 
 
+@pytest.mark.ci
 def test_a_later_pass_resumes_with_the_initial_messages_of_the_first(tmp_path):
     plan = plan_of(StartsWithABit(), never_gets_1, reduce=["dead-messages"])
     _, resumptions = interrupted_checks(plan, tmp_path)
@@ -110,6 +113,7 @@ class Counting(Pair):
         return Outcome(evolve(s, x=s.x + 1))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("spills", [False, True])
 @pytest.mark.parametrize("leader", [0, 1])
 def test_a_step_before_the_checkpoint_can_refute_the_symmetry(leader, spills, tmp_path):
@@ -123,6 +127,7 @@ def test_a_step_before_the_checkpoint_can_refute_the_symmetry(leader, spills, tm
     assert all(verdicts(each) == {"never_two_ahead": "violated"} for _, each in resumptions)
 
 
+@pytest.mark.ci
 @pytest.mark.usefixtures("eagerly")
 @pytest.mark.parametrize("spills", [False, True])
 def test_an_attempt_on_a_set_network_resumes(spills, tmp_path):
@@ -140,6 +145,7 @@ def never_counts(view):
     return not view.x
 
 
+@pytest.mark.ci
 def test_a_resumed_check_keeps_the_results_of_its_earlier_searches(tmp_path, monkeypatch):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: len(totals) > 1)
     plan = plan_of(Counting(), never_counts, stays_small, reduce=(), until="decided")
@@ -151,6 +157,7 @@ def test_a_resumed_check_keeps_the_results_of_its_earlier_searches(tmp_path, mon
         assert resumed.tally.states == whole.tally.states
 
 
+@pytest.mark.ci
 def test_a_search_that_had_given_way_ends_there_again(tmp_path, monkeypatch):
     plan = plan_of(Counting(), never_counts, stays_small, reduce=(), until="decided")
     plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
@@ -161,6 +168,7 @@ def test_a_search_that_had_given_way_ends_there_again(tmp_path, monkeypatch):
     assert resumptions[-1][1].reductions == whole.reductions != []
 
 
+@pytest.mark.ci
 def test_a_wrong_guess_of_fields_stays_corrected_after_a_checkpoint(tmp_path):
     @sb.invariant()
     def is_uneven(views):
@@ -188,6 +196,7 @@ class Anything:
         return True
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("least", "verdict"), [(1, "holds"), (9, "vacuous")])
 def test_a_refinement_has_moved_if_it_did_before_the_checkpoint(least, verdict, tmp_path):
     refinement = sb.refines(Anything, lambda views: sum(view.x for view in views) >= least)
@@ -199,6 +208,7 @@ def stored(directory, **options):
     return sb.check(WakesLate(), **options, resume=directory)
 
 
+@pytest.mark.ci
 @pytest.mark.usefixtures("eagerly")
 @pytest.mark.parametrize("reduce", [False, ["symmetry"]])
 def test_a_reduced_pass_is_not_resumed_as_another_search(reduce, tmp_path):
@@ -211,6 +221,7 @@ def test_a_reduced_pass_is_not_resumed_as_another_search(reduce, tmp_path):
     assert stored(tmp_path).verdict == "holds"
 
 
+@pytest.mark.ci
 def test_a_damaged_checkpoint_is_not_blamed_on_the_reductions(tmp_path, monkeypatch):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: True)
     sb.check(WakesLate(), checkpoint=tmp_path, max_states=4)
@@ -220,12 +231,14 @@ def test_a_damaged_checkpoint_is_not_blamed_on_the_reductions(tmp_path, monkeypa
         stored(tmp_path)
 
 
+@pytest.mark.ci
 def test_a_short_check_in_passes_leaves_no_checkpoint(tmp_path):
     report = sb.check(WakesLate(), reduce=True, checkpoint=tmp_path)
     assert report.report.searches[0].passes == 2
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.ci
 def test_a_new_pass_removes_the_pages_of_the_last(tmp_path):
     sharding = Sharding(tmp_path, threshold=2)
     interrupted_checks(plan_of(WakesLate(), stays_small, sharding=sharding), tmp_path, most=1)
@@ -259,12 +272,14 @@ class NeverListens(WakesLate):
         return Outcome(s)
 
 
+@pytest.mark.ci
 def test_a_pass_covers_the_levels_before_its_refutation():
     # The counterexample has five steps, and the fourth shows that the bit was not dead.
     assert covered(WakesLate(ticks=30), never_gets_1, 20) == 3
     assert covered(NeverListens(ticks=30), never_gets_1, 20) == 18
 
 
+@pytest.mark.ci
 def test_a_checkpoint_that_is_not_loaded_covers_nothing(tmp_path, monkeypatch):
     options = {"reduce": ["dead-messages"], "go_on": True}
     sb.check(NeverListens(ticks=30), **options, max_states=20, checkpoint=tmp_path)
@@ -278,6 +293,7 @@ def test_a_checkpoint_that_is_not_loaded_covers_nothing(tmp_path, monkeypatch):
     assert not resumed.report.tally.covered_steps
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("crashes", "steps"), [(0, True), (1, False)])
 def test_the_levels_do_not_cover_quiescent_states_after_a_crash(crashes, steps):
     prop = sb.at_rest()(lambda views: views[0].y == 0)
@@ -303,6 +319,7 @@ class Relay(Pair):
         return Outcome(s, [Send(N1, Bit(msg.value + 1))] if msg.value < 30 else [])
 
 
+@pytest.mark.ci
 def test_the_levels_of_a_pass_with_echoes_are_not_steps():
     assert covered(Relay(), never_gets_1, 10, reduce=("dead-messages", "echoes")) == 0
 
@@ -329,7 +346,7 @@ sys.exit(run(sys.argv[2:]))
 """
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no SIGKILL")
 def test_a_check_that_is_killed_in_every_pass_gets_its_verdict(tmp_path):
     stages = []

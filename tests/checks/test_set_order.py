@@ -93,8 +93,8 @@ def first_is_fast(*values):
     ]
 
 
-@pytest.mark.release(ci=1, cases=10)
-@pytest.mark.parametrize("source", [True, False])
+@pytest.mark.release
+@pytest.mark.parametrize("source", [True, pytest.param(False, marks=pytest.mark.soak)])
 @pytest.mark.parametrize(
     "expression",
     first_is_fast(
@@ -115,7 +115,6 @@ def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
         check(choosing(expression, source=source), engine="table" if source else "reference")
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "expression",
     first_is_fast(
@@ -142,7 +141,6 @@ def no_processes(monkeypatch):
     monkeypatch.setattr(confirm, "ask_again", lambda *_: None)
 
 
-@pytest.mark.release(ci=8)
 @pytest.mark.parametrize(
     ("constants", "expression"),
     [
@@ -229,6 +227,7 @@ def test_each_member_comes_first_in_some_order(members):
     assert {Order(number)([*members])[0] for number in range(ORDER_COUNT)} == {*members}
 
 
+@pytest.mark.release
 def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
     def tick(self, s):
         assert s.term < 2
@@ -238,7 +237,7 @@ def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
         check(variant(tick=tick, ready=lambda self, s: not s.term)())
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @engines
 def test_a_property_may_not_depend_on_it(engine):
     @invariant()
@@ -277,10 +276,12 @@ def test_a_constant_built_from_a_set_may_not_decide(
         check(choosing(expression, constants))
 
 
+@pytest.mark.release
 def test_a_constant_built_from_a_set_is_fine_otherwise(choosing):
     check(choosing("max(PEERS)", "PEERS = []\nfor p in ALL: PEERS.append(p)")).assert_holds()
 
 
+@pytest.mark.release
 def test_a_module_that_was_changed_after_its_import_is_undetermined(choosing):
     model = choosing("CHOICE", "CHOICE = Id('n', 1)")
     sys.modules["choosing"].CHOICE = Id("n", 2)
@@ -294,6 +295,7 @@ def test_a_model_that_cannot_be_copied_is_undetermined(choosing):
         check(model).assert_holds()
 
 
+@pytest.mark.release
 def test_the_main_script_is_copied_and_not_run_again(tmp_path):
     script = CHOOSING.format("cached(frozenset(peers))", "open('runs', 'a').write('x')")
     (tmp_path / "choosing.py").write_text(f"{script}\ncheck(Model())")
@@ -316,7 +318,7 @@ def test_the_seeds_put_any_two_nodes_in_both_orders():
     assert {len(set(pair)) for pair in zip(*map(bytes.split, orders), strict=True)} == {2}
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("model", entry_points(group="splitbrain.models"), ids=lambda m: m.name)
 def test_no_shipped_model_depends_on_set_order(model, monkeypatch, capsys):
     monkeypatch.setattr(confirm, "is_shipped_check", lambda *_: False)
@@ -342,11 +344,13 @@ def test_a_given_value_replaces_such_a_default(choosing, no_processes):
     check(evolve(model, head=Id("n", model.head.number))).assert_holds()
 
 
+@pytest.mark.release
 def test_the_seeds_compute_a_default_again(choosing):
     with pytest.raises(ModelError, match=DEPENDS):
         check(choosing("self.head", "hash(0)", default="first(ALL)"))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "imports",
     [
@@ -375,7 +379,7 @@ def test_a_note_remains_only_if_the_constants_cannot_be_built_again(choosing, mo
     assert [note.startswith("a constant") for note in notes] == ([] if source else [True])
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("constants", "expression"),
     [

@@ -68,6 +68,7 @@ def check_picking(one_hash_seed, tmp_path, monkeypatch):
     return run
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("expression", "constants"),
     [
@@ -82,6 +83,7 @@ def test_a_call_that_may_see_an_order_is_repeated_in_all(check_picking, expressi
         check_picking(expression, constants)
 
 
+@pytest.mark.ci
 def test_a_call_that_sees_no_order_is_not(check_picking, monkeypatch):
     repeated = []
     monkeypatch.setattr(calls, "holds", lambda *call: repeated.append(call) or True)
@@ -97,6 +99,7 @@ def test_calls_beyond_the_sample_are_repeated(check_picking, monkeypatch):
         check_picking("s.id.number > 1 and first({1, 8})")
 
 
+@pytest.mark.ci
 def test_an_outgrown_search_repeats_its_sample(check_picking, monkeypatch):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 1)
     monkeypatch.setattr("splitbrain.checks.sequence.SearchSequence._begin_reducing", None)
@@ -134,12 +137,14 @@ CLASS_TESTS = [
 ]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("test", CLASS_TESTS)
 def test_the_class_of_a_set_is_not_its_order(check_picking, test):
     check_picking(f"min(x) if {test} else first(x)", guard="type(s.members) != set").assert_holds()
     assert "type" not in vars(sys.modules["picking"])
 
 
+@pytest.mark.ci
 def test_a_class_that_hides_the_order_from_every_test_is_no_pass(check_picking, monkeypatch):
     monkeypatch.setattr(hash_seeds, "verify_with_seeds", lambda *_: "no seed changes the order")
     report = check_picking("next(iter(type(x)([1, 2]))) == 1", "SETS = (set, frozenset)")
@@ -150,6 +155,7 @@ def test_a_guard_may_test_the_class_too(check_picking):
     check_picking("1", guard="type(s.members) is frozenset").assert_holds()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("test", CLASS_TESTS)
 def test_a_copy_finds_a_dependence_behind_a_test_of_the_class(check_picking, test):
     with pytest.raises(ModelError, match="the result depends on the order"):
@@ -168,6 +174,7 @@ def test_a_class_that_makes_sets_follows_the_order(check_picking):
         check_picking("next(map(tuple, map(x.__class__, [(1, 2)])))")
 
 
+@pytest.mark.ci
 def test_a_result_that_differs_once_gets_no_second_chance(check_picking):
     # Each of the first calls is made twice, so the seventh and eighth are the first repetition.
     with pytest.raises(ModelError, match="pick depends on"):

@@ -78,6 +78,7 @@ def report_of(model, **scope):
     return check(plan.searched(engine="reference"))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "option", ["--engine=reference", "--engine=table", "--reduce", "--network=fifo"]
 )

@@ -22,9 +22,10 @@ def named(report):
     return [note for note in report["notes"] if note.startswith("read by")]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "option",
-    ["--engine=reference", pytest.param("--engine=table", marks=pytest.mark.ci), "--reduce"],
+    ["--engine=reference", "--engine=table", "--reduce"],
 )
 def test_a_complete_search_names_them_once(command, tmp_path, option):
     words = ("check", write_model(tmp_path), "--invariant", QUESTION, "--crashes=0", option)
@@ -81,6 +82,7 @@ def test_nothing_is_named_beside_a_counterexample(command, tmp_path):
     assert (report["verdict"], named(report)) == ("violated", [])
 
 
+@pytest.mark.release
 def test_a_change_that_only_a_worker_has_seen_counts(command, tmp_path, monkeypatch):
     def take_no_further_walk(team):
         if team.workers:
@@ -99,7 +101,6 @@ def test_a_change_that_only_a_worker_has_seen_counts(command, tmp_path, monkeypa
     assert recorded[0] == {"leads"}
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("option", ["--no-reduce", "--symmetry", "--reduce"])
 def test_a_shipped_model_is_no_exception(command, option):
     question = "len({n.follows for n in nodes if n.follows and n.leads and n.voted and n.log}) <= 1"
@@ -107,6 +108,7 @@ def test_a_shipped_model_is_no_exception(command, option):
     assert named(report) == [f"{COMPLETE}follows"]
 
 
+@pytest.mark.release
 def test_a_deep_check_names_those_of_its_base_scope(command, tmp_path):
     options = ("--deep", "--workers=1", "--invariant", QUESTION)
     report = command.json("check", write_model(tmp_path), *options)

@@ -99,6 +99,7 @@ class Rare(Pair):
         return sb.Outcome(evolve(s, y=bonus(s.x) if s.x == 103 else 0))
 
 
+@pytest.mark.ci
 def test_a_function_that_only_a_skipped_call_enters_gets_the_other_skipped_calls():
     line = clamped.__code__.co_firstlineno + 2
     assert unrun_lines(sb.check(Rare()).report).locations == (f"test_unrun_line_rules.py:{line}",)

@@ -118,6 +118,7 @@ def checked(prop: Property, engine: Engine) -> Report:
     return check(Plan(Model("jobs", Jobs), Jobs(), world, (prop,), SearchRequest(engine=engine)))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["reference", "table"])
 @pytest.mark.parametrize("prop", PROPERTIES, ids=lambda prop: prop.name)
 def test_each_is_decided_in_as_few_steps_as_can_be(prop: Property, engine: Engine) -> None:

@@ -51,6 +51,7 @@ def test_a_line_for_each_cluster_and_the_worst_on_top(command: Command, folder: 
     assert rest[-1] == "3 files, 2 clusters: 1 violated, 1 holds"
 
 
+@pytest.mark.release
 def test_clusters_with_one_settings_file_are_told_apart(command: Command, folder: Path) -> None:
     mount = "../b/large.yml:/usr/share/elasticsearch/config/elasticsearch.yml"
     service = {"image": "elasticsearch:6.8.23", "volumes": [mount]}
@@ -63,6 +64,7 @@ def test_clusters_with_one_settings_file_are_told_apart(command: Command, folder
     assert rows == ["(defined in x/compose.yml)", "(defined in y/compose.yml)"]
 
 
+@pytest.mark.release
 def test_all_formats_and_a_picture_are_written_and_not_audited_themselves(
     command: Command, folder: Path
 ) -> None:
@@ -130,6 +132,7 @@ def test_the_hook_fails_a_commit_that_can_have_two_masters(command: Command, fol
     assert command(*words) == 0
 
 
+@pytest.mark.release
 def test_the_workflow_fails_and_leaves_its_reports(folder: Path) -> None:
     workflow = yaml.safe_load((ROOT / ".github/workflows/audit.yml").read_text())
     inputs = workflow[True]["workflow_call"]["inputs"]  # YAML 1.1 reads "on" as true

@@ -29,7 +29,6 @@ def names(command, *terms):
     return {bug["name"] for bug in command.json("bugs", *terms)["bugs"]}
 
 
-@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("terms", "models"),
     [
@@ -70,7 +69,7 @@ def test_the_rows_on_the_page_for_outages_exist(command):
     assert len(cited) > 25 and cited <= names(command)
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("guide", installed_guides(), ids=lambda guide: guide.name)
 def test_every_message_in_a_log_line_finds_its_rows_and_rules(guide):
     known = catalogues(None)
@@ -146,6 +145,7 @@ def test_every_system_has_causes_of_split_brain_and_data_loss():
             assert answer.rules, (guide.name, symptom)
 
 
+@pytest.mark.release
 def test_symptoms_agree_with_the_columns_of_the_failure_tables():
     known = catalogues(None)
     wrong = set()
@@ -200,7 +200,6 @@ def listed():
     return search
 
 
-@pytest.mark.release(ci=5)
 @pytest.mark.parametrize(
     ("line", "row"),
     [

@@ -20,6 +20,7 @@ RAFT = "benchmarks/models/raft_election.py:RaftElection"
 # -- verdicts and exit codes ---------------------------------------------------------------------
 
 
+@pytest.mark.release
 def test_in_a_pipe_lines_are_80_characters_wide_and_end_without_blanks(
     command: Command, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -146,6 +147,7 @@ def test_symmetry_that_is_not_claimed_ends_with_22(command: Command) -> None:
     assert "declares no interchangeable nodes" in command.err
 
 
+@pytest.mark.release
 def test_symmetry_counts_orbits(command: Command) -> None:
     scope = ("check", RAFT, "--set", "max_term=1")
     assert command(*scope) == 0
@@ -157,6 +159,7 @@ def test_symmetry_counts_orbits(command: Command) -> None:
 # -- options ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.release
 def test_only_default_properties_are_checked_unless_more_are_requested(
     command: Command, ring: str
 ) -> None:
@@ -403,7 +406,7 @@ def test_another_search_has_no_walks_to_tell_of(command: Command, ring: str) -> 
     assert [found[key] for key in told] == [None] * 4
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("broken", ["false", "true"])
 def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> None:
     """The trace and all that is told, but for the time and the engine's name."""
@@ -427,6 +430,7 @@ def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> 
     assert found[0]["verdict"] == ("violated" if broken == "true" else "undetermined")
 
 
+@pytest.mark.release
 def test_phases_are_told_of(
     command: Command, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -455,6 +459,7 @@ def test_a_picture_that_needs_graphviz_is_refused_before_the_search(
 # -- a real system ---------------------------------------------------------------------------------
 
 
+@pytest.mark.release
 def test_the_unsafe_example_shows_two_masters(command: Command, tmp_path: Path) -> None:
     file = tmp_path / "brain.json"
     config = "examples/elasticsearch-unsafe.yml"
@@ -472,6 +477,7 @@ def test_the_unsafe_example_shows_two_masters(command: Command, tmp_path: Path) 
     assert command("replay", file) == 0
 
 
+@pytest.mark.release
 def test_the_safe_example_is_read_where_it_stands(command: Command) -> None:
     config = "examples/elasticsearch-safe.yml"
     lines = Path(config).read_text().splitlines()

@@ -56,6 +56,7 @@ def test_each_part_of_an_event_must_match(validate, change):
     assert validate([RECEIVES | change], "--gaps") == 12
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "events",
     [
@@ -69,6 +70,7 @@ def test_each_line_must_match_in_its_order(validate, events):
     assert validate(events) == 12
 
 
+@pytest.mark.ci
 def test_a_change_needs_a_line_unless_gaps_are_allowed(validate):
     events = [state("n1", holds=True), state("n2", holds=True)]
     assert validate(events) == 12
@@ -108,6 +110,7 @@ def store(command, ring, tmp_path):
     return write
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", ["run.trace", "run.json"])
 def test_a_replay_must_end_in_its_violation(command, store, tmp_path, name):
     file = store(name)
@@ -123,6 +126,7 @@ def test_a_replay_must_take_the_steps_after_its_violation(command, ring, store):
     assert command.json("replay", file, "--model", ring)["departs"] == 3
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", ["run.trace", "run.json"])
 def test_a_stored_error_must_occur_again(command, ring, tmp_path, name):
     failing = write_model(tmp_path, ("holds=True", "holds=1 / 0"), name="failing.py")
@@ -131,6 +135,7 @@ def test_a_stored_error_must_occur_again(command, ring, tmp_path, name):
     assert command("replay", tmp_path / name, "--model", ring) == 30
 
 
+@pytest.mark.ci
 def test_a_file_that_is_not_written_fails_the_command(command, ring, store, tmp_path, monkeypatch):
     def refuse(*arguments, **options):
         raise TraceError("the disk is full")
@@ -155,6 +160,7 @@ def verdicts(command, ring, *options):
     return result["exit_code"], [point["verdict"] for point in result["points"]]
 
 
+@pytest.mark.ci
 def test_each_point_has_its_own_parameters_and_verdict(command, ring):
     options = ("--over", "start=n1,nobody", "--over", "keep=false,true")
     assert verdicts(command, ring, *options) == (0, ["holds", "violated", "vacuous", "vacuous"])
@@ -189,6 +195,7 @@ def test_a_sweep_needs_a_working_model_and_a_property(command, tmp_path, change,
     assert command("sweep", write_model(tmp_path, change), "--over", "rounds=1") == code
 
 
+@pytest.mark.ci
 def test_a_finding_in_any_file_fails_lint(command, ring, tmp_path):
     faulty = write_model(tmp_path, ("    @upon(Token)\n", ""), name="faulty.py")
     assert command.json("lint", ring, faulty, ring)["exit_code"] == 1

@@ -78,6 +78,7 @@ def test_regress_draws_each_bug_and_links_to_it(command, blessed, tmp_path):
         assert "keep = false instead of true" in (folder / link).read_text(encoding="utf-8")
 
 
+@pytest.mark.release
 def test_a_deployment_is_compared_with_its_verified_fix(command, tmp_path):
     config = ROOT / "examples/elasticsearch-unsafe.yml"
     out = tmp_path / "run.txt"

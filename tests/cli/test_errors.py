@@ -11,7 +11,6 @@ from tests.support.cli_samples import Command, write_model
 # -- usage: exit 2 ---------------------------------------------------------------------------------
 
 
-@pytest.mark.release(ci=15)
 @pytest.mark.parametrize(
     ("args", "message"),
     [
@@ -162,7 +161,6 @@ MUTATION = (
 COUNTER = "import itertools\nCOUNT = itertools.count(7)\n\n\n@frozen\nclass Token:\n    n: int = 0"
 
 
-@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("changes", "message"),
     [
@@ -351,6 +349,7 @@ def test_debug_shows_the_traceback_wherever_it_stands(command: Command, args: li
     assert "error: unknown model 'buly'" in command.err
 
 
+@pytest.mark.release
 def test_control_characters_from_a_file_are_escaped(command: Command, tmp_path: Path) -> None:
     file = tmp_path / "elasticsearch.yml"
     file.write_text('discovery.zen.minimum_master_nodes: 2\n"\\e[2J\\e]0;x\\a": 1\n')

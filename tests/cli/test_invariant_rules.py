@@ -15,6 +15,7 @@ def ring(tmp_path):
     return write_model(tmp_path)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("keep", "verdict"), [("false", "holds"), ("true", "violated")])
 def test_an_expression_gets_the_verdict_of_the_same_property(command, ring, keep, verdict):
     options = ("check", ring, f"--set=keep={keep}")
@@ -31,6 +32,7 @@ def test_each_expression_and_each_named_property_is_checked(command, ring):
     assert verdicts == {"one_leader": "holds", "invariant_1": "violated", "invariant_2": "holds"}
 
 
+@pytest.mark.ci
 def test_all_properties_include_the_expression(command, ring):
     assert command("check", ring, "--all-properties", "--invariant", "not nodes[2].leads") == 12
 
@@ -55,6 +57,7 @@ def test_a_mistake_is_refused_before_the_search(command, ring, expression, messa
     assert message in " ".join(command.err.split())
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("expression", "message"),
     [
@@ -84,6 +87,7 @@ def test_a_literal_of_the_same_kind_is_compared(command, ring, expression, verdi
     assert command.json("check", ring, "--invariant", expression)["verdict"] == verdict
 
 
+@pytest.mark.ci
 def test_an_enum_is_known_by_its_name_and_equals_no_text(command, tmp_path):
     enum = 'from enum import Enum\n\nMood = Enum("Mood", "CALM ANGRY")\n\n@frozen\nclass Token'
     model = write_model(
@@ -110,12 +114,14 @@ def test_an_enum_is_known_by_its_name_and_equals_no_text(command, tmp_path):
         assert command("check", model, "--invariant", f"all({test} for n in nodes)") == code, test
 
 
+@pytest.mark.ci
 def test_the_order_of_a_set_must_not_matter(command, ring, monkeypatch):
     monkeypatch.delenv(MARK)
     assert command("check", ring, "--invariant", "[*{n.id.number for n in nodes}][0] == 1") == 75
     assert "the order in which Python iterates over a set" in command.err
 
 
+@pytest.mark.ci
 def test_a_checkpoint_belongs_to_one_expression(command, ring, tmp_path):
     folder = tmp_path / "checkpoint"
     first = ("--invariant", ONE_LEADER, "--max-states=3", "--checkpoint", folder)
@@ -127,6 +133,7 @@ def test_a_checkpoint_belongs_to_one_expression(command, ring, tmp_path):
     assert "properties" in command.err
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 def test_a_stored_expression_is_evaluated_only_if_it_is_passed_again(
     command, ring, tmp_path, suffix
@@ -172,6 +179,7 @@ def test_a_guard_ends_the_check_with_its_reason(command, ring, expression, messa
     assert message in " ".join(command.out.split())
 
 
+@pytest.mark.ci
 def test_json_has_the_text_of_each_expression(command, ring, tmp_path):
     trace = tmp_path / "run.trace"
     expressions = ("--invariant", "not nodes[2].leads", "--invariant", ONE_LEADER)

@@ -30,6 +30,7 @@ def test_the_schema_is_one() -> None:
     jsonschema.Draft202012Validator.check_schema(SCHEMA)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "options",
     [
@@ -44,7 +45,7 @@ def test_a_check(command: Command, ring: str, options: list[str]) -> None:
     assert checked(command, "check", ring, *options)["command"] == "check"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("file", ["examples/elasticsearch-unsafe.yml", "{}/one-host.yml"])
 def test_a_check_of_files(command: Command, file: str) -> None:
     files = ROOT / "tests/systems/elasticsearch/files"

@@ -70,7 +70,7 @@ def model(folder: Path, value: str, text: str = MODEL) -> str:
     return f"{folder / 'large.py'}:Large"
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("value", [HUGE, LONG, DEEP])
 def test_every_format_is_written_and_replays(command: Command, tmp_path: Path, value: str) -> None:
     name = model(tmp_path, value)
@@ -92,7 +92,6 @@ def test_a_change_deep_in_a_value_fails_the_replay(command: Command, tmp_path: P
     assert "differs" in command.out + command.err
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("levels", [DEEPEST, 600])
 def test_a_deeper_value_is_an_error_of_the_model(
     command: Command, tmp_path: Path, levels: int
@@ -114,7 +113,6 @@ def test_huge_numbers_keep_their_digits_and_their_order() -> None:
     assert (Decimal(small["#bigint"]), Decimal(large["#bigint"])) == (huge, huge * 10)
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("value", [LONG, "tuple(range(5000))"])
 def test_a_state_graph_has_a_long_value_in_its_tooltip(
     command: Command, tmp_path: Path, value: str

@@ -42,7 +42,7 @@ def test_a_model_of_ones_own_is_shown_whole(command: Command, tmp_path: Path) ->
     assert row.endswith("[Ongaro and Ousterhout 2014, section 5.1]")
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("model", installed(), ids=lambda model: str(model.name))
 def test_every_installed_model_tells_its_story_parameters_and_bugs(
     command: Command, model: Model

@@ -11,6 +11,7 @@ from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 
 
+@pytest.mark.release
 def test_a_new_model_works_as_it_is(
     command: Command, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -53,7 +54,7 @@ def test_the_queue_delivers_at_least_once(
     assert picture.read_text() == (ROOT / "docs/images/job-queue.svg").read_text()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "breaks", "steps", "picture"),
     [

@@ -69,7 +69,7 @@ def start(*args: Any, **more: Any) -> subprocess.Popen[str]:
     )
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("as_json", [False, True])
 def test_ctrl_c_prints_the_results_so_far_and_exits_with_130(tmp_path: Path, as_json: bool) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
@@ -89,6 +89,7 @@ def test_ctrl_c_prints_the_results_so_far_and_exits_with_130(tmp_path: Path, as_
         assert "interrupted: results are partial" in out
 
 
+@pytest.mark.release
 def test_ctrl_c_ends_a_run_of_rows(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     row = '[[scope]]\nname = "{}"\nstory = "Counts."\nset = {{nodes = 1, most = {}}}\n'
@@ -104,6 +105,7 @@ def test_ctrl_c_ends_a_run_of_rows(tmp_path: Path) -> None:
     assert "Traceback" not in out + err and "interrupted" in err
 
 
+@pytest.mark.release
 def test_the_hash_seed_changes_nothing(tmp_path: Path) -> None:
     found = []
     for seed in ("0", "1"):
@@ -127,6 +129,7 @@ def test_the_hash_seed_changes_nothing(tmp_path: Path) -> None:
     assert found[0][2] == ""
 
 
+@pytest.mark.release
 def test_ctrl_c_says_how_to_go_on_from_a_checkpoint(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     directory = tmp_path / "kept here"
@@ -151,8 +154,10 @@ def test_ctrl_c_says_how_to_go_on_from_a_checkpoint(tmp_path: Path) -> None:
     assert json.loads(out)["distinct"] == 1_001, err
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize(("options", "code"), [([], 0), (["--set", "keep=true"], 12)])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("options", "code"), [pytest.param([], 0, marks=pytest.mark.ci), (["--set", "keep=true"], 12)]
+)
 def test_a_reader_that_goes_away_takes_nothing_from_the_verdict(
     tmp_path: Path, options: list[str], code: int
 ) -> None:
@@ -164,6 +169,7 @@ def test_a_reader_that_goes_away_takes_nothing_from_the_verdict(
     assert (process.wait(HUNG), err) == (code, "")
 
 
+@pytest.mark.release
 def test_rows_stop_when_the_output_pipe_closes(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     row = '[[scope]]\nname = "{}"\nstory = "Counts."\nset = {{nodes = 1, most = {}}}\n'
@@ -175,7 +181,7 @@ def test_rows_stop_when_the_output_pipe_closes(tmp_path: Path) -> None:
     assert process.wait(HUNG) == 141
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("options", "code"), [([], 2), (["--set", "keep=true"], 12)])
 @pytest.mark.parametrize("place", [">/dev/full", ">&-"])
 def test_a_result_that_cannot_be_written_is_told_and_does_not_hide_the_verdict(
@@ -188,6 +194,7 @@ def test_a_result_that_cannot_be_written_is_told_and_does_not_hide_the_verdict(
     assert "fault" not in done.stderr
 
 
+@pytest.mark.release
 def test_a_picture_for_which_the_disk_has_no_room_does_not_hide_the_verdict(
     command, tmp_path: Path
 ) -> None:
@@ -219,6 +226,7 @@ def test_a_picture_for_which_the_disk_has_no_room_does_not_hide_the_verdict(
     assert f"{file} is from an earlier run, and left unchanged" in process.stderr
 
 
+@pytest.mark.release
 def test_an_encoding_without_arrows_is_no_fault(tmp_path: Path) -> None:
     ring = write_model(tmp_path)
     environ = {**os.environ, "PYTHONIOENCODING": "ascii"}
@@ -228,7 +236,7 @@ def test_an_encoding_without_arrows_is_no_fault(tmp_path: Path) -> None:
     assert "? n2 Token" in out
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("words", "offered"),
     [

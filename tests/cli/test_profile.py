@@ -30,7 +30,6 @@ class Slow(base.Counting):
 """
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", ["costly", "tick"])
 def test_the_costly_function_is_listed(command, tmp_path, name):
     file = tmp_path / "slow.py"

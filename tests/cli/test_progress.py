@@ -272,7 +272,7 @@ def test_progress_mentions_a_counterexample_while_the_search_continues() -> None
         assert "violated (Ctrl-C shows it)" in told.line()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_both_engines_tell_that_something_is_violated(
     engine: Any, monkeypatch: pytest.MonkeyPatch

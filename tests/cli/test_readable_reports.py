@@ -37,6 +37,7 @@ def test_the_cluster_is_followed_by_the_table_the_fix_and_a_short_trace(command,
     assert command.out.count("a rollout waits") == 1
 
 
+@pytest.mark.release
 def test_the_first_report_of_the_readme_has_at_most_40_lines(command, monkeypatch, tmp_path):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)
@@ -52,6 +53,7 @@ def test_the_first_report_of_the_readme_has_at_most_40_lines(command, monkeypatc
         assert command.out.count(part) == 1, part
 
 
+@pytest.mark.release
 def test_a_drawn_run_is_abridged_only_if_it_is_long(command, monkeypatch, tmp_path):
     assert command(*ELECTION, "--out", tmp_path / "run.SVG") == 12
     assert "campaign" in command.out
@@ -62,6 +64,7 @@ def test_a_drawn_run_is_abridged_only_if_it_is_long(command, monkeypatch, tmp_pa
     assert "one_leader is violated after step 8" in command.out
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("options", [("run.svg", "--verbose"), ("run.trace",), ("folder.svg",)])
 def test_every_step_is_printed_on_request_or_without_a_diagram(
     options, command, monkeypatch, tmp_path
@@ -81,6 +84,7 @@ def test_show_cuts_no_name(columns, command, monkeypatch):
     assert all(row["name"] in command.out for row in facts["bugs"] + facts["properties"])
 
 
+@pytest.mark.release
 def test_the_test_of_the_starter_needs_the_durable_vote(starter):
     starter.write_text(starter.read_text().replace("durable(None)", "None"))
     with pytest.raises(AssertionError, match="one_leader"):
@@ -94,6 +98,7 @@ def test_out_says_how_to_get_a_witness(starter, command):
     assert "Witness: a_leader_is_elected" in starter.with_name("run.svg").read_text("utf-8")
 
 
+@pytest.mark.release
 def test_a_timer_that_resends_is_named_with_its_bound(starter, command):
     resending = "s: s.voted in (None, s.id) and len(s.votes) < 2"
     starter.write_text(starter.read_text().replace("s: s.voted is None", resending))

@@ -29,7 +29,7 @@ def test_rows_as_expected_end_with_0(command: Command, blessed: str, jobs: str) 
     assert last.startswith("2 as expected, ")
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("changes", "problems"),
     [
@@ -91,6 +91,7 @@ def test_a_catalogue_that_cannot_be_read_ends_with_30(
     assert f"ring.toml: {message}" in command.err
 
 
+@pytest.mark.release
 def test_a_bug_that_is_a_class_is_replayed_on_it(
     command: Command, blessed: str, tmp_path: Path
 ) -> None:
@@ -218,6 +219,7 @@ def test_bless_adds_numbers_that_are_not_there_yet(
     assert text.startswith("# The catalogue of the ring.\n")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("what", ["missing", "garbage", "stale"])
 def test_bless_writes_the_trace_anew(
     command: Command, blessed: str, tmp_path: Path, what: str
@@ -263,6 +265,7 @@ def test_bless_refuses_a_row_that_new_counts_cannot_fix(
 # -- bugs ------------------------------------------------------------------------------------------
 
 
+@pytest.mark.release
 def test_bugs_are_listed(command: Command, blessed: str) -> None:
     assert command("bugs", "--model", blessed) == 0
     assert [line.rstrip() for line in command.out.splitlines()] == [

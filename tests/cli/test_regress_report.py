@@ -119,6 +119,7 @@ def test_only_a_long_report_on_several_systems_is_collapsed(rows, other, expande
     assert html.count("<details open>") == expanded
 
 
+@pytest.mark.release
 def test_a_moved_report_works_offline_on_a_phone(blessed, command, page, tmp_path):
     catalogue = tmp_path / "ring.toml"
     catalogue.write_text(catalogue.read_text().replace("made-up", "long" * 50))

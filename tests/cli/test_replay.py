@@ -52,7 +52,7 @@ def test_a_trace_can_be_drawn_again(command: Command, stored: Path, tmp_path: Pa
     assert "x.jpg: cannot infer the format" in command.err
 
 
-@pytest.mark.release(ci=7)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("change", "step", "why"),
     [
@@ -195,6 +195,7 @@ def test_a_trace_as_text_is_replayed_and_drawn_as_far_as_it_is_one(
     assert not (tmp_path / "it-ran").exists()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", ["evil.py:Evil", "./evil.py", "{folder}/evil.py:Evil", "evil"])
 def test_a_file_that_only_the_trace_names_is_not_run(
     command: Command, stored: Path, monkeypatch: pytest.MonkeyPatch, name: str

@@ -101,7 +101,7 @@ def file(tmp_path):
     return tmp_path / "scoped.py"
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "name", [f.name for c in (Budget, Environment) for f in attrs.fields(c) if f.name != "budget"]
 )
@@ -134,6 +134,7 @@ def test_walks_do_not_claim_the_spread(search, file, command):
     assert "any number of rounds apart" in command.out and "at most 1 round" not in command.out
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("requests", [0, 1])
 def test_a_verdict_states_fairness_and_absent_clients(requests, file, command):
     options = "--property", "arrives", "--network", "set", "--requests", requests

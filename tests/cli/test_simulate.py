@@ -74,6 +74,7 @@ def test_a_search_from_a_run_reports_its_coverage(elected, capsys):
     assert "the verdicts cover only the continuations of its 4 steps" in capsys.readouterr().out
 
 
+@pytest.mark.release
 def test_options_extend_the_scope_and_the_counterexample_is_whole(as_json, elected, tmp_path):
     out = tmp_path / "two.trace"
     check = "check", "raft", "--from", elected, "--property", "one_leader"
@@ -106,6 +107,7 @@ def test_the_function_refuses_symmetry_too():
         check_from(sim.run, sim.plan.searched(symmetry=True))
 
 
+@pytest.mark.release
 def test_a_search_from_a_run_leaves_the_table_cache_alone(as_json, elected, tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     as_json("check", "raft", "--from", elected, "--engine", "table")

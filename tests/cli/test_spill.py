@@ -62,7 +62,7 @@ def states_within(command, depth):
     return command.json(*CHECK, "--depth", depth)["distinct"]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("depth", [1, 5], ids=["in memory", "on disk"])
 def test_a_depth_limit_leaves_a_checkpoint(command, tmp_path, early, depth):
     saved = tmp_path / "saved"
@@ -88,6 +88,7 @@ def test_a_full_memory_suggests_spilling_which_completes(command, tmp_path, monk
     assert found["stored_bytes"] == 20 * STATES
 
 
+@pytest.mark.release
 def test_files_of_the_user_stay(command, tmp_path, early):
     for name in ("checkpoint.0", "checkpoint.0.4194999.part", f"splitbrain-old/states.{0:016}"):
         (tmp_path / name).parent.mkdir(exist_ok=True)
@@ -103,8 +104,8 @@ def test_files_of_the_user_stay(command, tmp_path, early):
     assert (contents(tmp_path), len(expected)) == (expected, 4)
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("kind", [File, ScratchFile])
+@pytest.mark.release
+@pytest.mark.parametrize("kind", [pytest.param(File, marks=pytest.mark.ci), ScratchFile])
 def test_a_full_disk_keeps_the_last_level(command, tmp_path, early, kind):
     opened = kind.opened
 
@@ -146,8 +147,10 @@ def test_a_damaged_shard_keeps_the_last_level(command, tmp_path, early):
     assert_resumes(command, *tmp_path.iterdir(), states_within(command, 6))
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize(("ending", "why"), [(b"", "truncated"), (b"x", "checksum")])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("ending", "why"), [pytest.param(b"", "truncated", marks=pytest.mark.ci), (b"x", "checksum")]
+)
 def test_damaged_states_name_the_intact_levels(command, tmp_path, early, ending, why):
     saved, spill = tmp_path / "saved", ("--spill", tmp_path)
     assert command(*CHECK, *spill, "--checkpoint", saved, "--max-states", 1000) == 20
@@ -165,6 +168,7 @@ def test_damaged_states_name_the_intact_levels(command, tmp_path, early, ending,
     assert_resumes(command, saved, states_within(command, 5))
 
 
+@pytest.mark.release
 def test_a_newer_checkpoint_is_rejected_and_kept(command, tmp_path, early):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("splitbrain.table.search.checkpoint_files.FORMAT", "splitbrain checkpoint 99")
@@ -174,6 +178,7 @@ def test_a_newer_checkpoint_is_rejected_and_kept(command, tmp_path, early):
     assert "99" in command.err and contents(tmp_path) == before
 
 
+@pytest.mark.release
 def test_an_interrupt_keeps_only_a_requested_checkpoint(command, tmp_path, early):
     with at_level(6, lambda *_: signal.getsignal(signal.SIGTERM)(signal.SIGTERM, None)):
         assert command(*CHECK, "--spill", tmp_path) == 130
@@ -183,6 +188,7 @@ def test_an_interrupt_keeps_only_a_requested_checkpoint(command, tmp_path, early
     assert_resumes(command, tmp_path / "saved", states_within(command, 6))
 
 
+@pytest.mark.release
 def test_progress_counts_the_states_on_disk(command, tmp_path, early, monkeypatch):
     seen = []
     monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
@@ -194,6 +200,7 @@ def test_progress_counts_the_states_on_disk(command, tmp_path, early, monkeypatc
     assert seen == sorted(seen) and seen[-1] == STATES
 
 
+@pytest.mark.release
 def test_recoverability_is_undetermined_only_after_leaving_memory(tmp_path, request):
     model = two_phase.TwoPhase(nodes=3)
     check = partial(splitbrain.check, model, all_properties=True, go_on=True, engine="table")
@@ -207,12 +214,14 @@ def test_recoverability_is_undetermined_only_after_leaving_memory(tmp_path, requ
     assert "needs all states in memory" in open_[0].reason
 
 
+@pytest.mark.release
 def test_liveness_is_undetermined_after_leaving_memory(tmp_path, early):
     found = splitbrain.check(UnderFairness(nodes=3), engine="table", spill=tmp_path)
     assert found.verdicts == {"every_wait_ends": "undetermined"}
     assert "needs all states in memory" in found.report.results[0].reason
 
 
+@pytest.mark.release
 def test_python_saves_and_resumes(tmp_path, early):
     check = partial(
         splitbrain.check, two_phase.TwoPhase(nodes=4), properties=("consistent",), spill=tmp_path

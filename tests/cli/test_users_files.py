@@ -69,6 +69,7 @@ def test_a_result_replaces_only_the_named_file(command):
     assert "run.second.txt exists, and splitbrain did not write it" in command.err
 
 
+@pytest.mark.release
 def test_the_files_of_an_earlier_check_are_replaced_and_removed(command):
     for _ in range(2):
         assert command(*BROKEN, "--out", "run.txt") == 12
@@ -78,6 +79,7 @@ def test_the_files_of_an_earlier_check_are_replaced_and_removed(command):
     assert not [*Path().glob("run.*")]
 
 
+@pytest.mark.release
 def test_a_deep_check_replaces_only_the_named_file(command):
     deep = ("check", "ring.py", "--deep", "--workers", 1, "--out", "run.trace")
     assert command(*deep) == 12
@@ -87,6 +89,7 @@ def test_a_deep_check_replaces_only_the_named_file(command):
     assert [file.name for file in files if file.read_text() != NOTES] == ["run.trace"]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -120,6 +123,7 @@ def test_an_input_is_refused_as_an_output(arguments, command, tmp_path):
     assert_refused(command, arguments, "also an input")
 
 
+@pytest.mark.release
 def test_the_file_behind_standard_input_is_an_input():
     Path("consul.json").write_text(CONSUL)
     check = [
@@ -211,6 +215,7 @@ def test_a_new_model_is_not_written_through_a_link(command):
     assert_refused(command, "new voter", "already exists")
 
 
+@pytest.mark.release
 def test_a_proof_replaces_only_its_own_obligations(command):
     pytest.importorskip("z3")
     shutil.copy(ROOT / "examples/majority_vote.py", ".")

@@ -75,7 +75,7 @@ def test_the_run_replays_on_the_model(command, tmp_path):
     assert command("replay", tmp_path / "run.trace") == 0
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("etcd"), reason="needs etcd")
 def test_a_new_recording_is_accepted(command, tmp_path):
     subprocess.run([sys.executable, LOGS / "record_etcd.py", tmp_path, "5"], check=True)
@@ -114,7 +114,7 @@ def without_time(events):
     return [{key: event[key] for key in ("node", "state")} for event in events]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("merged", [True, False], ids=["one file", "a file per node"])
 @pytest.mark.parametrize("name", CORRUPTIONS)
 def test_a_corruption_is_rejected_at_its_line(command, tmp_path, name, merged):
@@ -165,7 +165,6 @@ def test_gaps_allow_missing_lines(validate):
     assert validate(sampled, "--requests", 0, "--gaps") == 0
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("network", ["set", "bag", "fifo"])
 def test_events_match_by_name_sender_and_fields(validate, network):
     ask = {"node": "n2", "event": "RequestVote", "from": "n1", "message": {"term": 1}}
@@ -249,6 +248,7 @@ def test_an_empty_log_and_a_node_in_two_files_are_errors(validate, command):
     assert "n1 also has lines in" in command.err
 
 
+@pytest.mark.release
 def test_a_log_is_validated_against_real_code(validate):
     def view(node, leads):
         return {"node": node, "view": {"leads": leads, "term": 1}}

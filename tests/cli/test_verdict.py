@@ -15,6 +15,7 @@ from tests.support.places import ROOT
 from tests.support.verdicts import next_step
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("options", "start"),
     [
@@ -34,6 +35,7 @@ def test_the_verdict_is_the_last_line(command: Command, tmp_path, options, start
     assert command.out.splitlines()[-1].startswith(f"verdict: {start}")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("options", "verdict"),
     [
@@ -60,6 +62,7 @@ def test_a_request_is_no_fault_but_a_handler_may_model_one():
     assert not is_fault_free(plan("kafka", network="bag"))
 
 
+@pytest.mark.release
 def test_only_a_maximum_is_called_one(command: Command):
     command("check", "paxos", "--depth", 1)
     assert "\nscope        3 nodes, proposers=2, up to 2 ballots\n" in command.out
@@ -69,6 +72,7 @@ def test_only_a_maximum_is_called_one(command: Command):
     assert "\nscope        3 nodes, start=settled, elections=1," in command.out
 
 
+@pytest.mark.release
 def test_the_text_and_the_json_have_the_same_assumptions(command: Command):
     rows = command.json("check", "bully")["conditions"]
     assert {"kind": "not checked", "text": "client requests", "option": "--requests 1"} in rows
@@ -80,6 +84,7 @@ def test_the_text_and_the_json_have_the_same_assumptions(command: Command):
     assert verdict == "verdict: holds. All 6 properties hold in this scope (1,893 states).\n"
 
 
+@pytest.mark.release
 def test_a_model_with_its_own_failures_is_not_said_to_have_no_crashes(command: Command):
     command("check", "kafka", "--depth", 1)
     assert "crashes, apart from what broker_failure models  --crashes 1" in command.out

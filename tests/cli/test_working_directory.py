@@ -61,13 +61,13 @@ def assert_exit(done, code):
     assert "Traceback" not in done.stderr and "worker" not in done.stderr
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("method", METHODS)
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [
         ("bless --model ../ring.py --jobs 2", 0),
-        ("audit . --jobs 2 --no-cache", 12),
+        pytest.param("audit . --jobs 2 --no-cache", 12, marks=pytest.mark.ci),
         ("check elasticsearch --config elasticsearch.yml --workers 2 --no-cache", 12),
         ("check ../ring.py --deep --workers 2", 12),
         ("check ../ring.py --search hunt --walks 2000 --workers 2", 20),
@@ -78,7 +78,7 @@ def test_a_command(arguments, code, method, repository):
     assert_exit(python("../launcher.py", method, *arguments.split()), code)
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize("method", METHODS)
 def test_a_pool_under_an_interpreter_that_ignores_the_environment(method, repository):
     regress = ["regress", "--model", "../ring.py", "--jobs", "2"]
@@ -88,6 +88,7 @@ def test_a_pool_under_an_interpreter_that_ignores_the_environment(method, reposi
     assert "1 not as expected, 1 as expected" in done.stdout
 
 
+@pytest.mark.release
 def test_the_package_as_a_program(repository):
     assert_exit(python("-m", "splitbrain", "audit", ".", "--list"), 0)
 
@@ -103,6 +104,7 @@ def test_the_kernel_compiler(repository, tmp_path, monkeypatch):
         compilation.is_done(HUNG)
 
 
+@pytest.mark.release
 def test_a_program_whose_module_path_has_the_working_directory(repository, tmp_path):
     (repository / "sibling.py").write_text("FIRST = 'n1'\n")
     lazy_import = "import sibling\n        return Node(id, holds=str(id) == sibling.FIRST)"
@@ -120,6 +122,7 @@ def test_a_program_whose_module_path_has_the_working_directory(repository, tmp_p
     assert done.stdout == "True\n"
 
 
+@pytest.mark.release
 def test_a_working_directory_that_was_removed(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "path", [*map(os.path.abspath, sys.path)])
     monkeypatch.chdir(tmp_path)
@@ -133,6 +136,7 @@ def run_driver():
     return python("-c", "import sibling").returncode
 
 
+@pytest.mark.release
 def test_a_driver_that_a_worker_starts_may_import_from_there(repository):
     (repository / "sibling.py").touch()
     with worker_pool(1) as pool:
@@ -157,6 +161,7 @@ def test_a_worker_that_dies_fails_the_command(arguments, command, tmp_path, monk
     assert "a worker process has died" in command.out + command.err
 
 
+@pytest.mark.release
 def test_the_next_cluster_gets_new_workers(command, tmp_path, monkeypatch):
     pools = []
 

@@ -44,7 +44,7 @@ def replay(command, release, run, file, output):
     assert result["written"] == [output]
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 @pytest.mark.parametrize(("release", "run"), RUNS)
 def test_a_stored_run_has_the_same_steps_and_recovery_phase(release, run, suffix, project, command):
@@ -57,7 +57,6 @@ def test_a_stored_run_has_the_same_steps_and_recovery_phase(release, run, suffix
     assert exported.splitlines() == FILES[release][f"{run}.jsonl"].splitlines()
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("release", ["8ef3e11b"])
 @pytest.mark.parametrize("run", QUICK_RUNS)
 def test_a_converted_run_keeps_its_result(release, run, project, command):
@@ -67,6 +66,7 @@ def test_a_converted_run_keeps_its_result(release, run, project, command):
     replay(command, release, run, "new.trace", "new.jsonl")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("release", ["894fc0d9"])
 def test_a_simulation_reports_the_stored_one_of_several_stalls(release, project):
     stored = schedule.load(FILES[release]["second-stall.trace"])

@@ -23,7 +23,6 @@ pytestmark = pytest.mark.parametrize("release", [RELEASE])
         ("audit.trace", "elasticsearch", "acknowledged_updates_survive", 7),
     ],
 )
-@pytest.mark.release(ci=4)
 def test_a_stored_run_replays_whole(name, model, violated, steps, project, command):
     (project / name).write_text(RUNS[name], encoding="utf-8")
     result = command.json("replay", name, "--model", model)
@@ -31,7 +30,7 @@ def test_a_stored_run_replays_whole(name, model, violated, steps, project, comma
     assert (result["property"], result["steps"]) == (violated, steps)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "scope"), [("assumes", "voters.py --crashes 2"), ("raft", "raft --depth 6")]
 )

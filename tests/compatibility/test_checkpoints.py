@@ -7,11 +7,13 @@ from splitbrain.migrations.checkpoints import ReleasedCode
 from splitbrain.search.checkpoints.policy import REVISION
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("release", "model", "name"),
     [
-        ("34e2fff", "examples/majority_vote.py:MajorityVote", "own"),
+        pytest.param(
+            "34e2fff", "examples/majority_vote.py:MajorityVote", "own", marks=pytest.mark.ci
+        ),
         ("9680424", "examples/majority_vote.py", "own"),
         ("9680424", "two-phase-commit", "shipped"),
     ],
@@ -30,7 +32,7 @@ def test_resume(model, name, project, command):
     assert {file: file.read_bytes() for file in before} == before
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("release", ["7604aed"])
 @pytest.mark.parametrize("name", ["memory", "spill", "cluster", "shipped"])
 def test_resume_with_the_same_search_rules(name, project, command):
@@ -47,7 +49,7 @@ def test_resume_with_the_same_search_rules(name, project, command):
     assert {file: file.read_bytes() for file in before} == before
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("release", ["0b7b5c48"])
 @pytest.mark.parametrize(
     ("name", "model", "mode"),
@@ -72,6 +74,7 @@ def test_a_checkpoint_of_0_3_0_resumes_without_starting_again(name, model, mode,
         assert resumed[key] == whole[key]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "released"),
     [
@@ -105,7 +108,7 @@ def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released
     assert (change is None) == is_compatible
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("release", "name", "model"),
     [
@@ -115,7 +118,7 @@ def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released
         ("8ef3e11b", "paxos", "paxos"),
         ("894fc0d9", "memory", "counters.py"),
         ("894fc0d9", "raft", "raft"),
-        pytest.param("894fc0d9", "paxos", "paxos", marks=pytest.mark.release),
+        ("894fc0d9", "paxos", "paxos"),
         ("b48d6fca", "selecting", "selecting.py"),
         ("b48d6fca", "raft", "raft"),
         ("b48d6fca", "kafka", "kafka"),
@@ -124,9 +127,9 @@ def test_only_the_corrected_module_of_zen_outdates_a_checkpoint(module, released
         ("8e0d6be5", "raft", "raft"),
         ("1785a50b", "lossy", "notices.py:SafeRestarting"),
         ("1785a50b", "subclass", "subclasses.py:SafeBully"),
-        pytest.param("1785a50b", "raft", "raft", marks=pytest.mark.release),
+        ("1785a50b", "raft", "raft"),
         ("a75c0728", "abrupt", "broadcast.py:Safe"),
-        pytest.param("a75c0728", "raft", "raft", marks=pytest.mark.release),
+        ("a75c0728", "raft", "raft"),
     ],
 )
 def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, project, command):
@@ -141,7 +144,7 @@ def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, pr
     )
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("release", "name", "model"),
     [

@@ -12,7 +12,7 @@ RUNS = archived(RELEASE, "runs.tar.xz")
 pytestmark = pytest.mark.parametrize("release", [RELEASE])
 
 
-@pytest.mark.release(ci=7)
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 @pytest.mark.parametrize("old", recorded(RELEASE, "runs.json"), ids=lambda old: old["name"])
 def test_a_stored_run_replays_whole(old, suffix, project, command):
@@ -44,6 +44,7 @@ CHECKPOINTS = {
 }
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", CHECKPOINTS)
 def test_a_checkpoint_resumes_without_starting_again(name, project, command):
     folder = project / "checkpoints" / name

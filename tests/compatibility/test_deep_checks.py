@@ -6,6 +6,7 @@ import shlex
 import pytest
 
 from tests.compatibility.frozen import recorded
+from tests.tiers.markers import marked
 
 RELEASES = ["8e0d6be5", "1785a50b", "a75c0728"]
 
@@ -29,6 +30,7 @@ def key_paths(value, path=""):
     return set()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("release", RELEASES)
 def test_the_traces_of_a_stored_table_replay_whole(table, project, command):
     for finding in table["findings"]:
@@ -47,8 +49,8 @@ def test_the_commands_of_a_stored_table_repeat_its_findings(table, project, comm
         assert command(*arguments, "--workers", 1) == 12
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.release
+@pytest.mark.parametrize("release", marked(RELEASES, ci=["8e0d6be5"]))
 def test_a_new_table_has_the_keys_and_the_violation_of_a_stored_one(table, project, command):
     options = ("--deep", "--workers", 1, "--json-trace", "--out", "new.trace")
     new = command.json("check", table["model"], *options)

@@ -11,6 +11,7 @@ pytestmark = pytest.mark.parametrize("release", ["8e0d6be5"])
 HUNT = ("--search", "hunt", "--ci", "--workers", 1, "--walks", 10, "--findings", "findings/open")
 
 
+@pytest.mark.release
 def test_an_open_failover_fails_until_it_is_accepted(project, command):
     assert command("check", "failover.py:Loyal", *HUNT) == 13
     shutil.copytree("findings/known/accepted", "findings/open/accepted")

@@ -36,7 +36,7 @@ def test_an_open_finding_fails_until_it_is_accepted(adapter, violated, project, 
     assert violations(command, adapter, folder) == []
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_the_generated_test_passes_only_with_its_accepted_findings(project, command, monkeypatch):
     monkeypatch.syspath_prepend(project / "my_raft")
     generated_test = import_module("test_my_raft").test_a_hunt_finds_nothing_new

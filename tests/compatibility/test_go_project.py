@@ -10,7 +10,7 @@ from tests.support.toolchains import require, run
 FILES = archived("b48d6fca", "go-project.tar.xz")
 HUNT = ("--search", "hunt", "--workers", 1, "--time-limit", 3600)
 
-pytestmark = pytest.mark.release("toolchain")
+pytestmark = pytest.mark.release
 
 
 @pytest.fixture(autouse=True)

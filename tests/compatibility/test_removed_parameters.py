@@ -17,7 +17,7 @@ UNCORRECTED = {"zab": {"discovery_timeout": False}}
 EXACT = [old for old in recorded("34e2fff", "knobs.json") if INEXACT.isdisjoint(old["set"])]
 
 
-@pytest.mark.release(ci=20)
+@pytest.mark.release
 @pytest.mark.parametrize("old", EXACT, ids=lambda old: f"{old['model']} {old['set']}")
 def test_states_per_level(old):
     model, parameters = replace_removed(find(old["model"]), old["set"])
@@ -72,6 +72,7 @@ class TestFilesOf0110:
     def folder(self, project, monkeypatch):
         monkeypatch.chdir(project / "removed_parameters")
 
+    @pytest.mark.release
     @pytest.mark.parametrize(
         ("file", "options"),
         [
@@ -93,6 +94,7 @@ class TestFilesOf0110:
         assert simulation.plan.protocol.racks == 3
         assert "election_safety" in simulation.violations
 
+    @pytest.mark.release
     def test_the_catalogue_of_a_subclass_passes(self, command):
         assert command("regress", "--model", "racked.py", "--jobs", 1) == 0, command.out
 

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.compatibility.frozen import archived
+from tests.tiers.markers import marked
 
 #: itf-traces.tar.xz has the release's own `replay --out` of its schedules; for 0b7b5c48, of its lassos.
 #: The archives of 894fc0d9 and a75c0728 have only the traces that are new or changed in them.
@@ -23,6 +24,7 @@ TRACES = {
 }
 #: One name for each distinct text: a release repeats many traces of the one before.
 DISTINCT = {text: name for name, text in TRACES.items()}.values()
+FIRST_OF_EACH_MODEL = {name.split("/")[2]: name for name in reversed(DISTINCT)}.values()
 #: Traces that rely on a wrong rule, with the step at which replay must stop.
 CORRECTED = {}
 
@@ -39,8 +41,8 @@ def test_an_itf_trace_of_a_changed_model(name, command, tmp_path):
     test_stored_trace(f"7604aed/models/{name}.itf.json", command, tmp_path)
 
 
-@pytest.mark.release(ci=62)
-@pytest.mark.parametrize("name", list(DISTINCT))
+@pytest.mark.release
+@pytest.mark.parametrize("name", marked(list(DISTINCT), ci=FIRST_OF_EACH_MODEL))
 def test_stored_trace(name, command, tmp_path):
     file = tmp_path / "stored"
     file.write_text(TRACES[name], encoding="utf-8")

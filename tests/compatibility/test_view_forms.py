@@ -44,14 +44,14 @@ def edit(path, old, new):
     path.write_text(text.replace(old, new), encoding="utf-8")
 
 
-@pytest.mark.release(ci=8)
+@pytest.mark.release
 @each_adapter
 def test_a_trace_replays(adapter, model, command):
     assert command("replay", f"{adapter}.json", "--model", model) == 0, command.out
     assert command("replay", f"{adapter}.trace", "--model", model) == 0, command.out
 
 
-@pytest.mark.release(ci=8)
+@pytest.mark.release
 @each_adapter
 def test_an_accepted_finding_stays_accepted(adapter, model, command):
     assert command("check", model, *HUNT, adapter) == 0, command.out
@@ -91,7 +91,7 @@ def claims(adapter, model):
         yield Simulation.from_trace(f"{adapter}.{suffix}", found).violations[stored.property]
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @each_adapter
 def test_each_way_to_open_a_trace_gives_the_same_claim(adapter, model):
     assert len(set(claims(adapter, model))) == 1
@@ -102,6 +102,7 @@ only_in_earlier_form = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.release
 @only_in_earlier_form
 def test_a_simulation_has_a_violation_of_the_earlier_form(adapter, model):
     assert set(claims(adapter, model)) == {read(f"{adapter}.trace").reason}
@@ -117,6 +118,7 @@ def needs_keys(views):
     return all(key.isprintable() for view in views for key in view.data or ())
 
 
+@pytest.mark.release
 @only_in_earlier_form
 def test_other_properties_of_a_simulation_get_the_present_form(adapter, model):
     file = f"{adapter}.trace"

@@ -17,7 +17,6 @@ def terraform(content=INI, count="3", name="hosts"):
     }
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("content", [INI, YAML])
 def test_terraform_writes_the_inventory(tmp_path, content):
     (prepared,) = audited(write(tmp_path, play(inventory=terraform(content))))
@@ -54,7 +53,7 @@ def test_a_sample_stands_for_an_absent_file_of_variables(tmp_path, name):
     assert prepared.target.cluster.guesses
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.ci
 @pytest.mark.parametrize("override", ["group_vars", "set_fact"])
 @pytest.mark.parametrize("behaviour", ["merge", '"merge"', "replace"])
 def test_hash_behaviour(tmp_path, behaviour, override):
@@ -67,6 +66,7 @@ def test_hash_behaviour(tmp_path, behaviour, override):
     assert unusual(prepared) == ({"force_new_cluster": "true"} if "merge" in behaviour else {})
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("group", ["etcd", "web"])
 def test_an_inventory_in_another_folder_is_a_guess(tmp_path, group):
     files = {f"src/play/{name}": text for name, text in play().items() if name != "hosts"}
@@ -74,7 +74,6 @@ def test_an_inventory_in_another_folder_is_a_guess(tmp_path, group):
     assert prepared.target.cluster.guesses if group == "etcd" else prepared.problems
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("task", "guessed"),
     [
@@ -125,6 +124,7 @@ def test_a_fact_replaces_an_earlier_fact_and_keeps_unknown_keys(tmp_path, first,
     assert unusual(prepared) == {} if known else prepared.problems
 
 
+@pytest.mark.ci
 def test_the_template_of_an_inventory_is_skipped(tmp_path):
     files = play() | {"hosts.j2.ini": "[etcd]\na ansible_host={{ ip }}\n{% if ha %}\n"}
     (prepared,) = audited(write(tmp_path, files))

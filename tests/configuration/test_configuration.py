@@ -96,7 +96,7 @@ def mixed(data: st.DataObject, tree: dict) -> dict:
     return shown
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @settings(deadline=None, max_examples=60)
 @given(trees, st.booleans(), st.data())
 def test_flat_nested_and_mixed_files_hold_the_same_settings(tree, flow, data):
@@ -207,6 +207,7 @@ def test_a_name_to_substitute_inside_brackets_needs_quotes():
     assert "quotes" not in refusal("a: [b\nc: ${X}\nd: 1\n")
 
 
+@pytest.mark.ci
 def test_aliases_that_unfold_without_end_are_refused():
     levels = [f"l{n}: &l{n} {{a: *l{n - 1}, b: *l{n - 1}}}" for n in range(1, 40)]
     said = refusal("\n".join(["l0: &l0 {a: {}, b: {}}", *levels]))
@@ -247,6 +248,7 @@ def test_an_answer_that_a_shell_of_windows_wrote(tmp_path):
         read_file(answer)
 
 
+@pytest.mark.ci
 def test_a_large_file_is_refused_before_it_is_read(tmp_path):
     path = tmp_path / "large.yml"
     path.write_text(" " * (MOST_BYTES + 1))
@@ -295,7 +297,7 @@ PIECES = st.sampled_from(
 )
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @settings(max_examples=150)
 @given(
     st.text(max_size=40) | st.lists(PIECES, max_size=40).map("".join),
@@ -587,6 +589,7 @@ def test_control_characters_do_not_reach_the_terminal():
     assert str(read("a: '\\t\\x1b'").settings["a"].text).isprintable()
 
 
+@pytest.mark.ci
 def test_versions():
     releases = {"old": ((0,), (2,)), "new": ((2,), (7,))}
     early, late = Evidence("a", (((0,), (1, 5)),)), Evidence("b", (((2, 4), EVER),))

@@ -28,7 +28,7 @@ def nodes(kind, *folders):
 READERS = ("audit", "configuration", "failures", "systems")
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_table_has_the_id_of_every_guess_and_no_other():
     calls = {
         place: call
@@ -82,7 +82,7 @@ def is_display_text(node):
     return named or (isinstance(node, ast.Attribute) and node.attr in DISPLAY_TEXT)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_no_decision_reads_display_text():
     found = [
         place
@@ -108,7 +108,7 @@ def test_no_decision_reads_display_text():
 INPUT_ERRORS = {"InputError", "UnknownValueError", "ConfigurationError", "SplitbrainError"}
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_no_input_error_is_suppressed_around_a_yield():
     """It would end the block silently, with all that it has yet to yield. Rules use the runner."""
     found = []

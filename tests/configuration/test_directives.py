@@ -72,6 +72,7 @@ def test_each_directive_has_its_location_and_the_last_of_a_name_counts():
     assert document.settings["port"].value == "2"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("text", "said"),
     [

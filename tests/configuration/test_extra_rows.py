@@ -77,7 +77,7 @@ LAYOUTS = {
 }
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("files", LAYOUTS.values(), ids=LAYOUTS)
 def test_one_row_with_a_verdict(tmp_path, files):
     (row,) = audited(write(tmp_path, files))
@@ -120,6 +120,7 @@ def test_releases_of_further_controllers(tmp_path, kind, spec):
     assert row.checks[0].spec.size == 6
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("name", "is_server"), [("api", False), ("broker-2", True)])
 def test_an_application_may_share_a_brokers_variables(tmp_path, name, is_server):
     services = {
@@ -161,6 +162,7 @@ def test_local_servers_with_overlapping_lists_are_one_ensemble(tmp_path, port, r
     assert len(audited(write(tmp_path, files | {"zoo4.cfg": settings(port, 5)}))) == rows
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("system", ["zookeeper", "kafka", "elasticsearch"])
 def test_an_image_with_a_dotted_name_is_reported(tmp_path, system):
     (row,) = audited(write(tmp_path, compose(a={"image": f"acme/acme.{system}"})))
@@ -172,6 +174,7 @@ def test_an_absent_manifest_is_reported(tmp_path):
     assert inventory(write(tmp_path, files)).found.problems
 
 
+@pytest.mark.ci
 def test_one_redis_cluster_in_a_folder_for_each_host(tmp_path):
     node = {"command": "redis-server --cluster-enabled yes"}
     files = {

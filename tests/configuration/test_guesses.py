@@ -92,7 +92,6 @@ GUESSED = {
 }
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("files", GUESSED.values(), ids=GUESSED)
 def test_a_choice_between_readings_is_a_guess(tmp_path, files):
     rows = audited(write(tmp_path, files))
@@ -112,7 +111,6 @@ STANDALONE = {
 }
 
 
-@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize("files", STANDALONE.values(), ids=STANDALONE)
 def test_standalone_servers_hold(tmp_path, files):
     assert {judged(row).verdict for row in audited(write(tmp_path, files))} == {"holds"}
@@ -159,7 +157,6 @@ UNREAD = {
 }
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("files", UNREAD.values(), ids=UNREAD)
 def test_no_verdict(tmp_path, files):
     rows, unread = with_unread(write(tmp_path, files))
@@ -186,6 +183,7 @@ def test_a_variable_with_a_prefix_names_the_same_release(tmp_path):
     assert not row.target.cluster.guesses
 
 
+@pytest.mark.ci
 def test_a_removed_release_is_not_the_version(tmp_path):
     files = play("apt: name=zookeeper=3.8.1 state=absent", "apt: name=zookeeper=3.4.6", WRITE)
     (row,) = audited(write(tmp_path, files))
@@ -200,7 +198,7 @@ def test_a_mounted_file_replaces_the_one_of_the_chart(tmp_path):
     assert row.checks[0].values["bootstrap_expect"] in ("1", "all")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("options", [[], ["--crashes", "0", "--partitions", "0"]])
 def test_no_kind_of_check_holds_with_a_guess(tmp_path, capsys, options):
     folder = write(tmp_path, ENCRYPTED)

@@ -65,7 +65,7 @@ def test_template_that_may_add_settings_is_unknown(line):
         read_hcl(Source("f", f"a = 1\n{line}\n"))
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("consul"), reason="needs Consul")
 @pytest.mark.parametrize("case", [*VALID, *INVALID])
 def test_consul_agrees(case, tmp_path):

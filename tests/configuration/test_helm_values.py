@@ -23,7 +23,7 @@ TYPOS = (
 )
 
 
-@pytest.mark.release(readme=3, ci=22)
+@pytest.mark.ci
 @pytest.mark.parametrize("typo", TYPOS)
 @pytest.mark.parametrize("name", VALUES)
 def test_broken_values_get_no_verdict(tmp_path, name, typo):

@@ -16,7 +16,6 @@ end
 """
 
 
-@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     ("before", "directory", "ephemeral"),
     [

@@ -46,7 +46,7 @@ def test_each_docker_run_of_a_script_is_a_node(tmp_path):
     assert versions == ["6.8.23", "6.8.23"]
 
 
-@pytest.mark.ci(readme=4)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("script", "expected"),
     [
@@ -107,6 +107,7 @@ def test_a_dockerfile_gives_the_settings_but_not_the_cluster_size(tmp_path):
     assert found[0].workload.version.text == "6.8.22"
 
 
+@pytest.mark.ci
 def test_a_built_service_has_the_settings_of_its_dockerfile(tmp_path):
     build(tmp_path)
     compose = (

@@ -7,7 +7,6 @@ from tests.support.systems import audited, inventory, write
 SETTINGS = "discovery.zen.minimum_master_nodes: 2\ndiscovery.zen.ping.unicast.hosts: [a, b, c]"
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     "command",
     [
@@ -29,6 +28,7 @@ def test_a_package_file_brings_its_stock_settings(tmp_path, command):
     assert (row.problems, row.checks[0].values["nodes"]) == ((), 3)
 
 
+@pytest.mark.ci
 def test_a_comment_in_a_java_resource_may_have_any_encoding(tmp_path):
     file = tmp_path / "src/main/resources/application.yml"
     file.parent.mkdir(parents=True)
@@ -36,6 +36,7 @@ def test_a_comment_in_a_java_resource_may_have_any_encoding(tmp_path):
     assert len(audited(tmp_path)) == 1 and not inventory(tmp_path).found.problems
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("registers", "rows"), [("true", 1), ("false", 2)])
 def test_a_eureka_server_without_a_list_joins_the_default_port(tmp_path, registers, rows):
     text = "spring.application.name: eureka\nserver.port: %s\neureka.client.register-with-eureka: "
@@ -52,6 +53,7 @@ def test_separate_eureka_clusters_have_their_own_rows(tmp_path):
     assert sorted([check.values["nodes"] for check in row.checks] for row in rows) == [[1], [2]]
 
 
+@pytest.mark.ci
 def test_an_image_is_matched_to_the_dockerfile_of_its_own_project(tmp_path):
     files = {}
     for version in ("3.6.1", "3.8.3"):
@@ -76,6 +78,7 @@ PRIVATE = "services:\n  es:\n    image: example/elasticsearch\n"
 EDIT = "sed -i /^discovery/d $HOME/config/elasticsearch.yml\n"
 
 
+@pytest.mark.ci
 def test_a_script_keeps_its_row_beside_a_cluster_with_a_verdict(tmp_path):
     files = {"compose.yaml": PRIVATE.replace("example/", ""), "patch/old.sh": EDIT}
     assert len(inventory(write(tmp_path, files)).found.problems) == 1
@@ -94,6 +97,7 @@ def test_a_pet_set_is_a_stateful_set(tmp_path):
     assert row.target.cluster.size == 3
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("image", ["example/zk-arm64", "example/custom-zk", "example/zk-cluster"])
 def test_qualifiers_of_an_image_do_not_hide_its_dockerfile(tmp_path, image):
     files = {

@@ -125,7 +125,6 @@ ENSEMBLES = {
 }
 
 
-@pytest.mark.release(readme=1, ci=8)
 @pytest.mark.parametrize("name", ENSEMBLES)
 def test_an_ensemble_is_one_row_with_its_settings(tmp_path, name):
     row = only_row(tmp_path, ENSEMBLES[name])
@@ -148,7 +147,6 @@ def test_a_linked_image_states_its_assumption_and_version(tmp_path):
     assert cluster.version.text == "3.8.4"
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     "files",
     [
@@ -208,7 +206,6 @@ SENTINELS = {
 }
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("name", SENTINELS)
 def test_sentinels_and_their_instances_are_one_row(tmp_path, name):
     values = only_row(tmp_path, SENTINELS[name]).checks[0].values
@@ -244,7 +241,7 @@ RUN_NODES = (
 NODES = {f"700{n}/redis.conf": f"port 700{n}\ncluster-enabled yes\n" for n in range(6)}
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "files",
     [
@@ -290,7 +287,6 @@ MOUNTED = {
 UNSYNC, FLAG = "echo forceSync=no >>", "F=-Dzookeeper.forceSync=no"
 
 
-@pytest.mark.ci(readme=4)
 @pytest.mark.parametrize(
     "files",
     [

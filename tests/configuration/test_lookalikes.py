@@ -84,7 +84,6 @@ DOUBTFUL = {
 }
 
 
-@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize("files", DOUBTFUL.values(), ids=DOUBTFUL)
 def test_no_row_can_hold(tmp_path, files):
     rows = audited(write(tmp_path, files))
@@ -121,7 +120,6 @@ FURTHER = {
 }
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("files", FURTHER.values(), ids=FURTHER)
 def test_a_second_deployment_keeps_its_row(tmp_path, files):
     assert len(audited(write(tmp_path, files))) == 2
@@ -137,6 +135,7 @@ def test_a_finish_script_runs_between_starts(tmp_path):
     assert audited(write(tmp_path, RUNIT | files))[0].problems
 
 
+@pytest.mark.ci
 def test_runuser_with_an_attached_user(tmp_path):
     files = started(f"runuser --user=etcd -- {command(2)} --force-new-cluster")
     (row,) = audited(write(tmp_path, files))
@@ -159,11 +158,13 @@ def test_pulsar_applies_variables_to_a_file_of_another_name(tmp_path):
     assert not row.checks[0].values["force_sync"]
 
 
+@pytest.mark.ci
 def test_an_option_of_pulsars_script_has_an_unknown_effect(tmp_path):
     (row,) = pulsar(tmp_path, APPLY.replace(" ", " --prefix ZK_ "), GENERATE, ZK_forceSync="no")
     assert row.problems
 
 
+@pytest.mark.ci
 def test_a_variable_of_a_unit_is_split_after_a_flag(tmp_path):
     unit = (
         '[Service]\nEnvironment="OPTS=--logger zap --force-new-cluster"\n'

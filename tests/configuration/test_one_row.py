@@ -1,5 +1,7 @@
 """A cluster gets one row of the right size, whatever else in the tree refers to it."""
 
+import pytest
+
 from splitbrain.audit.checking import describe
 from tests.support.systems import audited, write
 
@@ -17,6 +19,7 @@ def only_row(folder, files):
     return row
 
 
+@pytest.mark.ci
 def test_a_mount_follows_the_links_of_the_image(tmp_path):
     files = {
         "Dockerfile": "FROM debian\nRUN ln -s /opt/zookeeper-3.8.4 /opt/zk\n"
@@ -49,6 +52,7 @@ def test_a_creation_script_belongs_to_the_containers_that_it_names(tmp_path):
     assert (values["nodes"], values["replicas"]) == (6, 0)
 
 
+@pytest.mark.ci
 def test_a_port_that_cannot_exist_adds_no_eureka_server(tmp_path):
     lists = {8761: (8762, 8763), 8762: (8761, 8763), 8763: (8761, 87622)}
     files = {
@@ -60,6 +64,7 @@ def test_a_port_that_cannot_exist_adds_no_eureka_server(tmp_path):
     assert describe(only_row(tmp_path, files)).nodes == "3"
 
 
+@pytest.mark.ci
 def test_a_playbook_computes_server_ids(tmp_path):
     files = {
         "hosts": "[zk]\nzk1 id=1\nzk2 id=2\nzk3 id=3\n",
@@ -79,6 +84,7 @@ def test_an_invalid_replica_does_not_end_the_audit(tmp_path):
     assert only_row(tmp_path, files).checks[0].values["nodes"] == 3
 
 
+@pytest.mark.ci
 def test_a_profile_named_scale_is_no_count(tmp_path):
     files = {
         "compose.yaml": services("r#: {image: redis, command: --cluster-enabled yes}", "123456"),
@@ -87,6 +93,7 @@ def test_a_profile_named_scale_is_no_count(tmp_path):
     assert only_row(tmp_path, files).target.cluster.size == 6
 
 
+@pytest.mark.ci
 def test_a_version_variable_in_camel_case_gives_the_release(tmp_path):
     files = {
         "hosts": "[zk]\nzk1\nzk2\nzk3\n",

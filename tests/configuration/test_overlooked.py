@@ -58,7 +58,7 @@ def test_an_image_holds_only_if_its_build_is_stated(tmp_path, tag, verdict):
     assert judged(row).verdict == verdict
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("line", "verdict"),
     [
@@ -102,6 +102,7 @@ def test_a_eureka_profile_on_localhost_is_the_peer_of_that_name(tmp_path):
     assert [check.values["nodes"] for check in row.checks] == [2]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("library", "doubted"), [("aws_cdk", True), ("json", False)])
 def test_infrastructure_code_may_change_a_settings_file(tmp_path, library, doubted):
     files = {"conf/zoo.cfg": ZOO_CFG, "app.py": f'import {library}\n\nopen("conf/zoo.cfg")\n'}

@@ -66,7 +66,7 @@ public class Load { public static void main(String[] files) throws Exception {
 """
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("javac"), reason="needs a JDK, 17 or later")
 def test_java_itself_agrees(tmp_path):
     pieces = ["a", "b.c", "=", ":", " ", "\t", "\f", "\n", "\r", "\r\n", "\\", "\\\n", "#", "!"]
@@ -117,6 +117,7 @@ def test_a_character_that_is_not_finished_is_refused():
         read("a=1\nb=C:\\users")
 
 
+@pytest.mark.ci
 def test_oversized_input_is_refused_early():
     with pytest.raises(ConfigurationError, match=f"more than {MOST_SETTINGS} settings"):
         read("a=1\n" * (MOST_SETTINGS + 1))

@@ -66,7 +66,6 @@ UNRELATED = {
 }
 
 
-@pytest.mark.release(readme=7, ci=24)
 @pytest.mark.parametrize("name", UNREAD)
 def test_an_unread_deployment_is_reported_once(tmp_path, name):
     write(tmp_path, {name: UNREAD[name]})
@@ -79,7 +78,6 @@ def test_caches_and_clients_are_not_reported(tmp_path, name):
     assert not problems(write(tmp_path, {name: UNRELATED[name]}))
 
 
-@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     "files",
     [
@@ -111,6 +109,7 @@ def test_only_its_own_settings_account_for_an_installation(tmp_path):
     assert not problems(write(tmp_path, {"site.pp": install + "file { 'dev/zoo.cfg': }\n"}))
 
 
+@pytest.mark.ci
 def test_partial_values_of_a_terraform_release_get_no_table(tmp_path):
     release = (
         'resource "helm_release" "a" {\n chart = "redis"\n values = [file("v.yaml"), var.x]\n}'

@@ -123,5 +123,6 @@ def test_a_write_that_cannot_decide_leaves_the_verdict(files):
     assert force_sync(files) is True
 
 
+@pytest.mark.ci
 def test_the_user_can_give_the_value():
     assert force_sync(terraform(content="var.text"), environ={"FSYNC": "yes"}) is True

@@ -25,6 +25,7 @@ def unchecked(folder, files):
     return [finding for finding in findings(folder, files) if finding.rule == UNCHECKED]
 
 
+@pytest.mark.ci
 def test_a_plugin_keeps_what_it_found_before_it_raised_and_no_cell_holds(tmp_path):
     def own_rules(cluster):
         yield Diagnostic("ledger/own", "warning", Place("file", 1), "found")
@@ -51,6 +52,7 @@ def test_an_unknown_role_hides_no_later_rule(tmp_path):
     assert denied_questions(found[UNCHECKED]) == ("data-loss", "availability")
 
 
+@pytest.mark.ci
 def test_an_unknown_value_on_one_node_hides_no_finding_on_another(tmp_path):
     files = pitfalls.zookeeper_files("cnxTimeout=${WAIT}", "cnxTimeout=5", "cnxTimeout=${WAIT}")
     short, warning = findings(tmp_path, files)
@@ -63,6 +65,7 @@ def test_an_unknown_value_on_one_node_hides_no_finding_on_another(tmp_path):
     assert denied_questions(warning) == ("availability",)
 
 
+@pytest.mark.ci
 def test_advisory_rules_share_one_warning_and_contradict_no_assumption(tmp_path):
     files = pitfalls.kafka_files(*["log.retention.hours=${HOURS}"] * 3)
     (warning,) = unchecked(tmp_path, files)
@@ -70,6 +73,7 @@ def test_advisory_rules_share_one_warning_and_contradict_no_assumption(tmp_path)
     assert denied_questions(warning) == ()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("last", "is_reported"), [("${SIZE}", False), ("${OWN}", True), (9, True)])
 def test_nodes_agree_only_if_they_have_the_same_variable(tmp_path, last, is_reported):
     lines = [f"jute.maxbuffer={value}" for value in ("${SIZE}", "${SIZE}", last)]
@@ -97,7 +101,7 @@ def test_a_variable_may_make_two_data_volumes_one(tmp_path, volume, is_reported)
     assert bool(unchecked(tmp_path, project("etcd", volume=volume))) == is_reported
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(("mode", "verdict"), [("rw", "holds"), ("ro", "undetermined")])
 def test_a_single_node_needs_its_directory_only_beside_a_read_only_mount(tmp_path, mode, verdict):
     service = {"image": "mongo:7.0", "command": "--replSet rs0 --dbpath=${DATA}"}

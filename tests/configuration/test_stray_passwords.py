@@ -15,7 +15,6 @@ FILES = {
 }
 
 
-@pytest.mark.ci(readme=17)
 @pytest.mark.parametrize("name", FILES)
 @pytest.mark.parametrize("password", ["zqx", "zqx=zqx", "$zqx", "zqx zqx"])
 def test_no_finding_has_it(tmp_path, name, password):

@@ -3,6 +3,7 @@
 from contextlib import ExitStack
 from typing import Literal
 
+import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
@@ -36,6 +37,7 @@ def failures(model, **options):
     ]
 
 
+@pytest.mark.ci
 def test_a_fault_is_searched_at_the_sizes_that_its_limit_leaves_out():
     @sb.tolerates(limits={"restarts, nodes<4": "Why."})
     class Declared(FailsAtRestart):
@@ -44,6 +46,7 @@ def test_a_fault_is_searched_at_the_sizes_that_its_limit_leaves_out():
     assert failures(Declared()) == ["low fails with a crash, a restart and 4 nodes"]
 
 
+@pytest.mark.ci
 def test_a_limit_does_not_apply_for_a_fixed_fault_that_the_run_lacks():
     @sb.tolerates(limits={"crashes, nodes=4": "Why."}, bounds={"nodes": (4,)})
     class Declared(Counting):
@@ -53,6 +56,7 @@ def test_a_limit_does_not_apply_for_a_fixed_fault_that_the_run_lacks():
     assert failures(Declared(), crashes=1, restarts=0)
 
 
+@pytest.mark.ci
 def test_the_faults_that_a_model_has_only_with_another_bound_are_searched():
     @sb.tolerates(bounds={"nodes": ()})
     @frozen
@@ -69,6 +73,7 @@ def test_the_faults_that_a_model_has_only_with_another_bound_are_searched():
     assert failures(Declared(), crashes=0) == ["low fails with a failed disk and slack=1"]
 
 
+@pytest.mark.ci
 def test_a_small_plain_scope_is_searched_if_the_others_are_too_large(monkeypatch):
     monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", StageWork(1_000, 1_000, 1_000, 0, 0))
     monkeypatch.setattr("splitbrain.deep.walks.Walks.search", lambda *arguments: None)
@@ -115,6 +120,7 @@ def test_a_plain_scope_keeps_the_implied_detector_and_decides_no_row():
         assert points.row_variations(plain) == []
 
 
+@pytest.mark.ci
 def test_shrinking_one_violation_leaves_the_work_for_the_other_properties(monkeypatch):
     def shrink_laboriously(shrinker, finding):
         shrinker.work += 10**9
@@ -138,6 +144,7 @@ def test_shrinking_one_violation_leaves_the_work_for_the_other_properties(monkey
     assert violated == {"low", "all_up", "most_up"}
 
 
+@pytest.mark.ci
 def test_each_listed_number_of_a_bound_is_tried():
     @frozen
     class Declared(Counting):
@@ -146,6 +153,7 @@ def test_each_listed_number_of_a_bound_is_tried():
     assert failures(Declared(), crashes=0) == ["low fails with most=3"]
 
 
+@pytest.mark.ci
 def test_a_lower_bound_that_causes_a_violation_is_named_and_fails_only_its_row():
     @sb.tolerates(bounds={"nodes": (), "slots": (1,)})
     @frozen
@@ -199,6 +207,7 @@ class ForgetsDuplicates(sb.Protocol):
         return sb.Outcome(evolve(s, has_seen=True, paid=s.paid + 1))
 
 
+@pytest.mark.ci
 def test_an_unclaimed_fault_is_searched_together_with_the_models_own(full_work):
     report = sb.deep_check(ForgetsDuplicates(), **CALM)
     report.assert_passes()

@@ -129,6 +129,7 @@ def test_a_conflict_in_a_history_is_not_excused():
     assert holds(tuple(map(View, NODES, (0, 0, 0, 0))), frozenset(), SPLIT)
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("kind", KINDS)
 def test_an_even_split_excuses_no_leader_but_not_two(tmp_path, command, kind, engine):
@@ -149,6 +150,7 @@ def test_retries_without_a_majority_are_not_suspected(tmp_path, command, engine)
     )
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("kind", KINDS[:3])
 def test_a_failed_disk_counts_as_a_lost_member(tmp_path, command, kind, engine):

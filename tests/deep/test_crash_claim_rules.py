@@ -55,11 +55,11 @@ def declared(parent, *faults, sizes=(), environment=None, **options):
     return claim(type("Declared", (parent,), body))
 
 
-@pytest.mark.release(readme=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("faults", "restarts", "partitions"),
     [
-        (["crash-stop"], Grade.LIMIT, Grade.LIMIT),
+        pytest.param(["crash-stop"], Grade.LIMIT, Grade.LIMIT, marks=pytest.mark.ci),
         (["crash-recovery"], Grade.BUG, Grade.LIMIT),
         (["crash-stop", "one_way_partitions"], Grade.LIMIT, Grade.BUG),
     ],
@@ -69,12 +69,14 @@ def test_faults_outside_the_failure_model_give_limits(faults, restarts, partitio
     assert (grades["restarts"], grades["partitions"]) == (restarts, partitions)
 
 
+@pytest.mark.ci
 def test_zeros_in_a_budget_withdraw_no_claim_but_crash_stop_does():
     zeros = sb.Environment(budget=sb.Budget(crashes=1, restarts=0, partitions=0))
     assert sb.deep_check(declared(Stream, environment=zeros)(), **OUTAGES).verdict == "violated"
     sb.deep_check(declared(Stream, "crash-stop", environment=zeros)(), **OUTAGES).assert_passes()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("most", "grade"), [("all-but-one", Grade.BUG), (5, Grade.BUG), (4, Grade.HOLDS)]
 )
@@ -84,18 +86,21 @@ def test_the_claimed_number_is_tried_and_needs_progress(most, grade):
     assert bool(report) == (grade is Grade.HOLDS)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("sizes", "verdict"), [((4,), "passed"), ((5,), "violated")])
 def test_a_minority_grows_with_the_cluster(sizes, verdict):
     model = declared(Idle, max_crashes="minority", sizes=sizes)()
     assert sb.deep_check(model, properties=[at_most_one_is_down], **CRASHES).verdict == verdict
 
 
+@pytest.mark.ci
 def test_a_number_of_crashes_is_claimed_at_every_size_for_a_goal_as_it_is_written():
     assert (
         sb.deep_check(declared(Idle, max_crashes=1, sizes=(2,))(), **CRASHES).verdict == "violated"
     )
 
 
+@pytest.mark.ci
 def test_a_number_needs_fewer_survivors_of_a_shipped_goal_only_at_a_size_that_the_user_chose():
     goal = evolve(two_survive, holds="with-majority", is_shipped=True)
 
@@ -127,6 +132,7 @@ def test_a_share_refers_to_the_declared_voters():
     assert claimed_crashes(model(nodes=5)) == 1
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("crash_mode", "verdict"), [("auto", "violated"), ("clean", "passed")])
 def test_crashes_are_abrupt_unless_the_model_chooses_clean_ones(crash_mode, verdict):
     model = declared(Stream, environment=sb.Environment(crash_mode=crash_mode))()
@@ -134,6 +140,7 @@ def test_crashes_are_abrupt_unless_the_model_chooses_clean_ones(crash_mode, verd
     assert sb.deep_check(model, **scope).verdict == verdict
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("rule", "word", "faults"),
     [
@@ -148,7 +155,7 @@ def test_the_option_auto_loses_messages_as_the_default_does(rule, word, faults):
     assert sb.deep_check(model, **scope, **{rule: "auto"}).verdict == "violated"
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(("crashes", "is_named"), [(1, True), ({"n1": 2}, True), (2, False)])
 def test_the_verdict_names_claimed_crashes_that_an_option_leaves_out(crashes, is_named):
     model = declared(Idle, "crash-stop", max_crashes=2)(nodes=4)
@@ -156,6 +163,7 @@ def test_the_verdict_names_claimed_crashes_that_an_option_leaves_out(crashes, is
     assert ("Not checked: the claimed 2 crashes" in str(report)) == is_named
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("faults", "most", "message"),
     [

@@ -59,6 +59,7 @@ def test_a_declaration_excuses_exactly_its_outages(holds, excused):
     assert {name for name in seen if prop.excuse and prop.excuse.applies(seen[name])} == excused
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("kind", ["at_rest", "recoverable", "eventually_always"])
 def test_a_plain_check_applies_the_declaration(tmp_path, command, kind, engine):
@@ -72,6 +73,7 @@ def test_a_plain_check_applies_the_declaration(tmp_path, command, kind, engine):
     assert command("replay", trace, "--model", needs_all) == 0
 
 
+@pytest.mark.ci
 def test_a_declared_recoverable_property_applies_during_a_partition(tmp_path):
     declared = build_pings(tmp_path / "declared", ALL, kind='recoverable(holds="with-majority")')
     assert sb.check(declared, partitions=1).verdict == "violated"
@@ -111,6 +113,7 @@ def test_an_unknown_declaration_is_an_error():
         sb.eventually(holds="majority")(never)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("holds", "body", "verdict"),
     [
@@ -140,6 +143,7 @@ def test_a_deep_check_weakens_only_the_shipped_properties_that_need_a_majority()
     assert [prop.name for prop in plan.properties] == [f"{names[0]}_with_majority", names[1]]
 
 
+@pytest.mark.ci
 def test_a_checkpoint_does_not_resume_with_another_declaration(tmp_path, command):
     assert code_digest(b'at_rest(holds="always")') == code_digest(b"at_rest()")
     folder = tmp_path / "checkpoint"
@@ -150,7 +154,7 @@ def test_a_checkpoint_does_not_resume_with_another_declaration(tmp_path, command
     assert "with-all-nodes" in command.err
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", ["at_rest", "recoverable", "infinitely_often"])
 def test_an_undeclared_goal_is_required_without_a_majority(tmp_path, command, kind):
     result = command.json("check", write_pings(tmp_path, above=SMALL, kind=kind), *DEEP)
@@ -160,6 +164,7 @@ def test_an_undeclared_goal_is_required_without_a_majority(tmp_path, command, ki
     assert command(*shlex.split(finding["command"])[1:]) == result["exit_code"]
 
 
+@pytest.mark.ci
 def test_a_deep_check_fails_where_a_plain_check_of_an_even_split_does():
     options = CRASHES | {"crashes": 0}
     del options["partitions"]
@@ -167,6 +172,7 @@ def test_a_deep_check_fails_where_a_plain_check_of_an_even_split_does():
     assert sb.deep_check(ConfirmsOnHalf(), **options).grades["partitions"] == "bug"
 
 
+@pytest.mark.ci
 def test_a_property_that_never_needs_a_majority_gets_no_caveat(tmp_path):
     body = "properties = (at_rest(lambda nodes: len(nodes) == 3),)"
     report = sb.deep_check(build_pings(tmp_path, body, SMALL), **CRASHES)
@@ -174,12 +180,14 @@ def test_a_property_that_never_needs_a_majority_gets_no_caveat(tmp_path):
     assert "majority" not in repr(report)
 
 
+@pytest.mark.ci
 def test_an_exception_without_a_majority_is_an_error(tmp_path):
     body = "properties = (at_rest(lambda nodes, world: 1 / (2 - len(world.down)) > 0),)"
     report = sb.deep_check(build_pings(tmp_path, body, SMALL), **CRASHES)
     assert report.verdict == "error"
 
 
+@pytest.mark.ci
 def test_a_conflict_is_a_violation_although_an_excused_run_is_shorter(tmp_path):
     options = CRASHES | {"crashes": 0, "partitions": 1}
     model = build_pings(tmp_path, HALF + "nodes: int = 4", SMALL, 'at_rest(holds="with-majority")')
@@ -201,12 +209,14 @@ def take_over(self, s, peer):
     return Outcome(evolve(s, leads=True)) if (peer.number, s.id.number) == (1, 2) else ()"""
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("crashes", "verdict"), [({}, "passed"), ({"crashes": 0}, "vacuous")])
 def test_a_model_that_only_reacts_to_faults_passes_by_its_rows(tmp_path, crashes, verdict):
     model = build_pings(tmp_path, FAILOVER, SMALL)
     assert sb.deep_check(model, **CRASHES, **crashes).verdict == verdict
 
 
+@pytest.mark.ci
 def test_rows_do_not_make_up_for_a_goal_that_is_never_reached(tmp_path):
     body = f"{FAILOVER}\nproperties = (one_leads, reachable(lambda nodes: False))"
     assert sb.deep_check(build_pings(tmp_path, body, SMALL), **CRASHES).verdict == "vacuous"

@@ -27,6 +27,7 @@ def repeats(command, text):
     return command(*shlex.split(text)[1:]) == 12
 
 
+@pytest.mark.release
 def test_a_violation_is_shrunk_reported_once_and_repeated_by_its_command(command, tmp_path):
     out = tmp_path / "bug.trace"
     result = command.json("check", TUTORIAL, "--deep", *FEW_ROWS, "--out", out)
@@ -41,6 +42,7 @@ def test_a_violation_is_shrunk_reported_once_and_repeated_by_its_command(command
     assert command("replay", out, "--model", TUTORIAL) in (0, 12)
 
 
+@pytest.mark.release
 def test_shrinking_removes_the_faults_that_a_violation_does_not_need(command, tmp_path):
     body = "environment = Environment(budget=Budget(pauses=1))"
     base = DURABLE.replace("durable(None)", "None")
@@ -48,12 +50,14 @@ def test_shrinking_removes_the_faults_that_a_violation_does_not_need(command, tm
     assert [finding["scope"]["pauses"] for finding in result["findings"]] == [0]
 
 
+@pytest.mark.release
 def test_the_options_of_the_user_stay_fixed(command):
     result = command.json("check", TUTORIAL, "--deep", *FEW_ROWS, "--restarts", 0)
     assert result["verdict"] == "passed"
     assert [row["name"] for row in result["rows"]] == ["base", "crashes", "pauses", "combinations"]
 
 
+@pytest.mark.release
 def test_a_bound_rises_and_a_derived_default_follows_it(command, tmp_path):
     body = """\
 slack: int = bound(0)
@@ -70,13 +74,14 @@ def count(self, s, msg, src):
     assert rows["nodes=4"]["grade"] in ("holds", "sampled")
 
 
+@pytest.mark.release
 def test_compare_marks_the_counterexample(command, tmp_path):
     fixed = write_variant(tmp_path)
     assert command("check", TUTORIAL, "--deep", *FEW_ROWS, "--compare", fixed) == 12
     assert "Variant instead of Election" in command.out
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("can_start", [True, False])
 def test_the_result_does_not_depend_on_the_workers(command, monkeypatch, can_start):
     arguments = ("check", TUTORIAL, "--deep", *FEW_ROWS, "--restarts", 0)
@@ -114,6 +119,7 @@ def test_an_option_for_one_search_is_refused(command, option):
     assert f"{option[0]} cannot be combined with --deep" in command.err
 
 
+@pytest.mark.release
 def test_the_next_step_of_a_plain_check_finds_the_fault_that_breaks_the_model(command):
     assert command("check", TUTORIAL) == 0
     assert command.out.splitlines()[-1].startswith("verdict: holds without faults. ")
@@ -131,6 +137,7 @@ def test_the_declaration_does_not_change_the_digest_of_a_model():
     assert code_digest(own.encode()) != code_digest(FORGETFUL.encode())
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
 def test_every_shipped_model_has_a_valid_declaration(model):
     owner, _ = declared_tolerance(model.protocol)
@@ -139,14 +146,18 @@ def test_every_shipped_model_has_a_valid_declaration(model):
     FaultClaim(Space(model, model.build({}), {}, {}, (), all_properties=False))
 
 
-@pytest.mark.release("five seconds", soak=["raft:CountsEarlierTerms"])
-@pytest.mark.parametrize("variant", ["raft:CountsEarlierTerms", "paxos:AdoptsAnyValue"])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "variant",
+    [pytest.param("raft:CountsEarlierTerms", marks=pytest.mark.soak), "paxos:AdoptsAnyValue"],
+)
 def test_a_bug_that_needs_higher_bounds_is_found(command, variant, full_work):
     result = command.json("check", variant, "--deep")
     assert result["exit_code"] == 12
     assert repeats(command, result["findings"][0]["command"])
 
 
+@pytest.mark.release
 def test_a_command_omits_the_rule_of_a_fault_that_shrinking_has_removed(command, tmp_path):
     body = "environment = Environment(budget=Budget(partitions=1))"
     name = write_variant(tmp_path, body, base=DURABLE.replace("durable(None)", "None"))
@@ -154,6 +165,7 @@ def test_a_command_omits_the_rule_of_a_fault_that_shrinking_has_removed(command,
     assert repeats(command, result["findings"][0]["command"])
 
 
+@pytest.mark.release
 def test_a_handler_that_runs_in_no_scope_is_named(command, tmp_path):
     body = """\
 @timeout(when=lambda s: len(s.votes) > 9)

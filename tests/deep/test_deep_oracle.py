@@ -10,6 +10,7 @@ from splitbrain import check
 from splitbrain.loading.registry import find
 from tests.support.elections import DURABLE
 from tests.support.quorums import PINGS
+from tests.tiers.markers import marked
 
 #: Each model with its possible edits, of which some are harmless.
 MODELS = (
@@ -60,8 +61,8 @@ def plain_verdict(path, nodes, rules):
     return check(model, properties=names, workers=1, **rules).verdict
 
 
-@pytest.mark.release(ci=1, cases=6)
-@pytest.mark.parametrize("seed", range(50))
+@pytest.mark.soak
+@pytest.mark.parametrize("seed", marked(range(50), ci=[0], release=range(1, 6)))
 def test_plain_checks_confirm_the_table(tmp_path, command, seed):
     path = write_mutant(tmp_path, seed)
     table = command.json("check", path, "--deep", "--workers", 1)

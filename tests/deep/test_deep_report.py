@@ -46,6 +46,7 @@ def test_the_verdict_names_each_row_with_its_result(tmp_path, nodes, is_complete
     assert text == f"No violation was found within the model's claim. {expected}{rest}"
 
 
+@pytest.mark.release
 def test_a_pass_names_its_assumption_and_the_limits_that_cut_runs_short(tmp_path, command):
     model = write_pings(tmp_path, RETRIES, kind="shipped(at_rest)")
     conclusion = command.json("check", model, *FEW_ROWS, "--nodes=3")["conclusion"]
@@ -53,6 +54,7 @@ def test_a_pass_names_its_assumption_and_the_limits_that_cut_runs_short(tmp_path
     assert "longer runs: the model limits ping" in conclusion
 
 
+@pytest.mark.release
 def test_the_rows_that_hold_keep_their_assumption_beside_a_violation(tmp_path, command):
     options = (*FEW_ROWS, "--nodes=3", "--links=reliable")
     report = command.json("check", write_pings(tmp_path, ALL), *options)
@@ -60,6 +62,7 @@ def test_the_rows_that_hold_keep_their_assumption_beside_a_violation(tmp_path, c
     assert "--links lossy" in [row["option"] for row in report["conditions"]]
 
 
+@pytest.mark.release
 def test_rows_appear_as_they_are_decided(tmp_path, command):
     command("check", write_pings(tmp_path, ALL), *FEW_ROWS, "--nodes", 3)
     lines = command.err.splitlines()

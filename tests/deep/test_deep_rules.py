@@ -75,6 +75,7 @@ def test_faults_of_disks_are_limits_by_default(tmp_path):
     assert report.grades["unflushed_writes"] is Grade.LIMIT
 
 
+@pytest.mark.ci
 def test_a_model_that_ever_syncs_must_survive_unflushed_writes(tmp_path):
     report = deep_check(build_variant(tmp_path, SYNCS_CAMPAIGN, SMALL.format("")), **DISKS)
     assert report.grades["unflushed_writes"] is Grade.BUG
@@ -82,12 +83,14 @@ def test_a_model_that_ever_syncs_must_survive_unflushed_writes(tmp_path):
         report.assert_passes()
 
 
+@pytest.mark.ci
 def test_a_declared_fault_must_be_survived(tmp_path):
     report = deep_check(build_variant(tmp_path, above=SMALL.format('"lost_disks", ')), **DISKS)
     assert report.verdict == "violated"
     assert not report
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("conditions", "verdict"),
     [
@@ -106,6 +109,7 @@ def test_a_limit_needs_all_its_conditions(tmp_path, conditions, verdict):
     assert [each.limit for each in report.violations] == ["Why." if report else ""]
 
 
+@pytest.mark.ci
 def test_an_optional_property_is_checked_only_if_it_is_declared(tmp_path):
     body = "properties = (one_leader, nobody)\ndef promises(self):\n    return (one_leader,)"
     nobody = "@invariant()\ndef nobody(nodes):\n    return not any(n.leads for n in nodes)\n"
@@ -116,6 +120,7 @@ def test_an_optional_property_is_checked_only_if_it_is_declared(tmp_path):
         assert deep_check(model, **ONLY_SIZES).verdict == verdict
 
 
+@pytest.mark.ci
 def test_an_exception_within_the_claim_fails_the_check(tmp_path, command):
     body = """\
 @upon(Vote)
@@ -126,6 +131,7 @@ def count(self, s, msg, src):
     assert "raises an exception with a crash and a restart" in command.out
 
 
+@pytest.mark.ci
 def test_a_refused_size_is_shown_and_does_not_fail_the_check(tmp_path):
     body = 'def objection(self, environment):\n    return "" if self.nodes == 3 else "only three"'
     report = deep_check(build_variant(tmp_path, body), **ONLY_SIZES)
@@ -133,6 +139,7 @@ def test_a_refused_size_is_shown_and_does_not_fail_the_check(tmp_path):
     assert report.grades["nodes=4"] is Grade.REFUSED
 
 
+@pytest.mark.ci
 def test_a_vacuous_base_scope_does_not_pass(tmp_path):
     body = "@upon(Vote)\ndef count(self, s, msg, src):\n    return Outcome(s)"
     model = build_variant(tmp_path, body, SMALL.format(""))
@@ -141,12 +148,14 @@ def test_a_vacuous_base_scope_does_not_pass(tmp_path):
     assert repr(report).endswith("Some node becomes leader.>")
 
 
+@pytest.mark.ci
 def test_an_incomplete_base_scope_does_not_pass(tmp_path, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.schedule.BASE_WORK", 100)
     model = build_variant(tmp_path, above=SMALL.format(""))
     assert deep_check(model, **ONLY_SIZES).verdict == "undetermined"
 
 
+@pytest.mark.ci
 def test_a_claimed_row_that_was_not_searched_does_not_pass(tmp_path, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.workers.TrialRunner.run", lambda *arguments: None)
     assert deep_check(build_variant(tmp_path), **DISKS).verdict == "undetermined"
@@ -159,6 +168,7 @@ def leads_at_rest(nodes, world):
 """
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("down", "verdict"), [(1, "violated"), (2, "passed")])
 def test_progress_is_required_only_while_a_majority_works(tmp_path, down, verdict):
     above = LEADS_AT_REST.format(down) + SMALL.format("")
@@ -166,7 +176,7 @@ def test_progress_is_required_only_while_a_majority_works(tmp_path, down, verdic
     assert deep_check(model, restarts=0, **DISKS).verdict == verdict
 
 
-@pytest.mark.release(readme=2, ci=4)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -184,11 +194,13 @@ def test_an_invalid_declaration_is_an_error_with_its_location(tmp_path, argument
         deep_check(model)
 
 
+@pytest.mark.ci
 def test_a_subclass_may_use_the_name_of_the_declaration(tmp_path, command):
     name = write_variant(tmp_path, "tolerates: int = 1\nlimits = ()", base=DURABLE)
     assert command.json("check", name)["verdict"] == "holds"
 
 
+@pytest.mark.ci
 def test_a_limit_that_the_options_meet_does_not_drop_optional_properties(tmp_path):
     body = "properties = (one_leader, nobody)\ndef promises(self):\n    return (one_leader,)"
     above = "@invariant()\ndef nobody(nodes):\n    return not any(n.leads for n in nodes)\n"
@@ -197,6 +209,7 @@ def test_a_limit_that_the_options_meet_does_not_drop_optional_properties(tmp_pat
     assert report.verdict == "violated"
 
 
+@pytest.mark.ci
 def test_a_model_without_an_environment_gets_a_detector_and_a_request(tmp_path):
     body = """\
 @request
@@ -244,10 +257,13 @@ def test_a_vacuous_smaller_scope_and_walks_without_its_fault_leave_a_row_unsearc
     assert row.is_unsearched
 
 
-@pytest.mark.release(readme=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("conditions", "verdict"),
-    [("restarts, pauses", "violated"), ("restarts, one_leader", "passed")],
+    [
+        pytest.param("restarts, pauses", "violated", marks=pytest.mark.ci),
+        ("restarts, one_leader", "passed"),
+    ],
 )
 def test_walks_apply_the_claim_to_the_faults_that_a_run_has_spent(
     tmp_path, command, monkeypatch, conditions, verdict
@@ -264,8 +280,11 @@ def test_walks_apply_the_claim_to_the_faults_that_a_run_has_spent(
     assert summaries == ["one_leader fails with a crash and a restart"]
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize(("down", "where"), [(0, "in the base scope"), (1, "with a crash")])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("down", "where"),
+    [pytest.param(0, "in the base scope", marks=pytest.mark.ci), (1, "with a crash")],
+)
 def test_a_lack_of_progress_does_not_hide_a_violation_of_safety(tmp_path, command, down, where):
     above = LEADS_AT_REST.format(down) + SMALL.format("")
     name = write_variant(tmp_path, "properties = (leads_at_rest, one_leader)", above, VOLATILE)

@@ -28,6 +28,7 @@ TUTORIAL = str(ROOT / "examples/tutorial.py")
 RESTART = {"crashes": 1, "restarts": 1}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("kind", "seed"), [("bfs", 0), ("hunt", 3), ("hunt", hunt_seed(1, restarts_first=True))]
 )
@@ -41,7 +42,6 @@ def test_the_command_of_each_kind_of_search_repeats_its_run(command, kind, seed)
     assert result["properties"][0]["trace_length"] == len(finding.result.run) - 1
 
 
-@pytest.mark.ci
 def test_both_engines_count_the_same_work_and_size():
     space = space_of(TUTORIAL)
     trial = Trial(space.scope({}, {"crashes": 1}), ("one_leader",), 8_000)
@@ -73,6 +73,7 @@ class Idle(Counting):
         return False
 
 
+@pytest.mark.release
 def test_thousands_of_partitions_are_only_sampled(trials):
     options = NO_FAULTS.copy()
     del options["partitions"]
@@ -82,6 +83,7 @@ def test_thousands_of_partitions_are_only_sampled(trials):
     assert all("cuts" in rules or "partitions" not in rules for rules in searched)
 
 
+@pytest.mark.release
 def test_a_search_that_many_partitions_cut_off_has_spent_its_work():
     space = Space(model_of(Idle), Idle(nodes=10), {}, {}, (), all_properties=False)
     trial = Trial(space.scope({}, {"partitions": 1}), ("low",), 2_000)
@@ -90,6 +92,7 @@ def test_a_search_that_many_partitions_cut_off_has_spent_its_work():
     assert result.work >= SETUP_WORK + trial.work
 
 
+@pytest.mark.release
 def test_a_small_model_ends_when_nothing_is_new(tmp_path, trials, monkeypatch):
     monkeypatch.setattr("splitbrain.deep.schedule.DEEP_WORK", DEEP_WORK._replace(walks=10**9))
     model = build_variant(tmp_path, above='@tolerates(bounds={"nodes": ()})')
@@ -105,7 +108,7 @@ def count(self, s, msg, src):
     return Outcome(evolve(s, votes=votes, leads=2 * len(votes) > self.nodes))"""
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("claim", "grade"), [('"duplicates"', Grade.BUG), ("", Grade.LIMIT)])
 def test_a_fault_is_crossed_with_larger_clusters(tmp_path, claim, grade, full_work):
     model = build_variant(tmp_path, COUNTS_TWICE, f"@tolerates({claim})")

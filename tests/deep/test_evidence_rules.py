@@ -27,6 +27,7 @@ def no_walks(monkeypatch):
     monkeypatch.setattr("splitbrain.deep.walks.Walks.search", lambda *arguments: None)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", ["recoverable", "eventually"])
 def test_a_suspected_violation_is_no_pass_and_has_its_run(tmp_path, command, kind):
     kind = f"shipped({kind})"
@@ -41,6 +42,7 @@ def test_a_suspected_violation_is_no_pass_and_has_its_run(tmp_path, command, kin
     assert command("replay", trace, "--model", model) == 0
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize(
     ("skips_suspects", "expected"),
@@ -56,11 +58,13 @@ def test_a_skipped_suspect_is_undetermined(tmp_path, engine, skips_suspects, exp
     assert [each.verdict for each in result.undecided] == ["undetermined"]
 
 
+@pytest.mark.ci
 def test_a_suspicion_beyond_the_claim_does_not_count(tmp_path):
     above = SMALL.format('limits={"crashes": "Why."}, ')
     assert deep_check(build_pings(tmp_path, RETRIES + ALL, above, "recoverable"), **CRASHES)
 
 
+@pytest.mark.ci
 def test_a_goal_that_counts_on_restarts_is_not_suspected_without_them(tmp_path):
     model = build_pings(tmp_path, ALL, SMALL.format(""), 'recoverable(after=["restart"])')
     report = deep_check(model, **CRASHES)
@@ -95,6 +99,7 @@ def notice(self, s, peer):
     }
 
 
+@pytest.mark.ci
 def test_a_fault_that_is_claimed_by_name_always_has_a_row(tmp_path):
     above = SMALL.format('"rollouts", "failed_disks", "drifts", "pauses", "reordering", ')
     grades = deep_check(build_pings(tmp_path, ALL, above), crashes=0, **CRASHES).grades
@@ -103,6 +108,7 @@ def test_a_fault_that_is_claimed_by_name_always_has_a_row(tmp_path):
     assert grades["reordering"] == "holds"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("body", "voters", "verdict"),
     [
@@ -122,6 +128,7 @@ def test_a_finding_that_depends_on_guessed_voters_is_undetermined(tmp_path, body
     assert (report.grades["crashes"] == "undetermined") == (verdict == "undetermined")
 
 
+@pytest.mark.ci
 def test_a_run_that_depends_on_the_voters_hides_none_that_does_not(tmp_path):
     # Two crashes end the first search. With a majority up, it fails only after three attempts.
     body = f"""{WITNESS}
@@ -139,12 +146,14 @@ def give_up(self, s, replies):
     assert coordinator.findings.has_failure()
 
 
+@pytest.mark.ci
 def test_a_suspicion_that_depends_on_the_voters_only_leaves_its_row_undetermined(tmp_path):
     model = build_pings(tmp_path, WITNESS + RETRIES, kind="shipped(recoverable)")
     report = deep_check(model, **CRASHES)
     assert (report.verdict, report.grades["crashes"]) == ("passed", "undetermined")
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("voters", "message"), [(["witnes"], 'did you mean "witness"'), ("data", "write a tuple")]
 )
@@ -153,6 +162,7 @@ def test_invalid_voters_are_an_error_with_its_location(tmp_path, voters, message
         deep_check(build_pings(tmp_path, WITNESS, f"@tolerates({voters=})"))
 
 
+@pytest.mark.ci
 def test_an_error_during_shrinking_is_reported(tmp_path, monkeypatch):
     def run_trial(space, trial, *others, run=workers.run_trial):
         if trial.work == GUESS_WORK:

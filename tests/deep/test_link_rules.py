@@ -17,6 +17,7 @@ OUTAGES = {
 }  # fmt: skip
 
 
+@pytest.mark.ci
 def test_a_sender_without_retries_fails_unless_its_links_are_reliable():
     report = deep_check(Stream(), **OUTAGES)
     assert report.grades["crashes"] is Grade.HOLDS
@@ -30,16 +31,19 @@ def test_a_sender_without_retries_fails_unless_its_links_are_reliable():
     deep_check(Declared(), **OUTAGES).assert_passes()
 
 
+@pytest.mark.ci
 def test_the_faults_of_the_base_scope_lose_messages_too():
     report = deep_check(Stream(), crashes=1, restarts=1, partitions=0, **OUTAGES)
     assert (report.grades["base"], report.grades["lossy_links"]) == (Grade.HOLDS, Grade.BUG)
 
 
+@pytest.mark.ci
 def test_a_model_that_prevents_the_losses_does_not_pass():
     with pytest.raises(AssertionError, match=r"undetermined: .* lossy links were not checked"):
         deep_check(Restless(), crashes=0, **OUTAGES).assert_passes()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("rules", "grade"), [({"network": "fifo"}, Grade.HOLDS), ({"detector": "none"}, Grade.BUG)]
 )
@@ -50,6 +54,7 @@ def test_a_loss_is_reported_to_the_model_unless_it_rules_a_detector_out(rules, g
     assert deep_check(Declared(), crashes=0, **OUTAGES).grades["partitions"] is grade
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("links", ["lossy", "reliable"])
 def test_declared_links_keep_the_implied_failure_detector(links):
     @invariant()

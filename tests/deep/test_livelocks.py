@@ -2,6 +2,8 @@
 
 import shlex
 
+import pytest
+
 MODEL = """
 from attrs import evolve, frozen
 from splitbrain import Id, Outcome, Protocol, Restart, at_rest, timeout, upon
@@ -40,6 +42,7 @@ def check_deeply(command, tmp_path, model):
     return command.json("check", tmp_path / "model.py", "--deep", "--workers", 1, *ONLY_CRASHES)
 
 
+@pytest.mark.release
 def test_a_livelock_is_named_in_its_row_and_in_the_verdict(command, tmp_path):
     result = check_deeply(command, tmp_path, MODEL)
     details = {row["name"]: row["detail"] for row in result["rows"]}
@@ -57,6 +60,7 @@ def test_a_livelock_of_the_base_scope_is_named(command, tmp_path):
     assert "never settle" in check_deeply(command, tmp_path, model)["rows"][0]["detail"]
 
 
+@pytest.mark.release
 def test_a_model_that_settles_gets_no_warning(command, tmp_path):
     result = check_deeply(command, tmp_path, MODEL.replace("spins=True", "phase=True"))
     assert result["verdict"] == "passed"

@@ -65,7 +65,7 @@ def write(folder, kind="at_rest", nodes=3):
     return path
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["reference", "table"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_majority_assumption_excludes_only_a_lasting_loss(tmp_path, command, kind, engine):
@@ -76,7 +76,7 @@ def test_the_majority_assumption_excludes_only_a_lasting_loss(tmp_path, command,
     assert stuck["verdict"] == "violated"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["at_rest", "eventually"])
 def test_a_deep_check_finds_a_bug_behind_a_state_without_a_majority(tmp_path, command, kind):
     model = write(tmp_path, f"shipped({kind})")
@@ -89,11 +89,13 @@ def test_a_deep_check_finds_a_bug_behind_a_state_without_a_majority(tmp_path, co
     assert command("replay", trace, "--model", model) == 0
 
 
+@pytest.mark.release
 def test_a_deep_check_passes_a_model_that_fails_only_without_a_majority(tmp_path, command):
     assert command("check", write(tmp_path, "shipped(at_rest)"), *DEEP) == 0
     assert "required only with a majority of n1, n2 up and connected: two_serve" in command.out
 
 
+@pytest.mark.release
 def test_a_model_of_a_pair_must_survive_the_loss_of_either(tmp_path, command):
     result = command.json("check", write(tmp_path, nodes=2), *DEEP)
     assert result["findings"][0]["summary"] == "two_serve fails with a crash"

@@ -40,7 +40,7 @@ def flat(text):
     return " ".join(text.split())
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("name", BUGS)
 def test_a_deep_check_fails_and_prints_no_code_that_would_hide_the_bug(command, name):
     code = command("check", f"{undeclared.__file__}:{name}", *FEW_ROWS, *BUGS[name].split())
@@ -70,6 +70,7 @@ def test_a_plain_check_and_a_test_name_the_outage(tmp_path, command, faults, out
         assert not WEAKENING.search(text)
 
 
+@pytest.mark.release
 def test_the_json_and_the_test_of_a_deep_check_name_the_outage(tmp_path, command):
     options = {"restarts": 0, "partitions": 0, "pauses": 0, "drops": 0, "workers": 1}
     small = '@tolerates(bounds={"nodes": ()})'
@@ -119,6 +120,7 @@ def decisions_agree(nodes):
     return len({node.decision for node in nodes} - {None}) <= 1
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "faults", "goal", "safety"),
     [

@@ -76,6 +76,7 @@ def result_with_a_drop(model, resources=None):
     return run_trial(space, trial, resources or Resources(), lambda: None)[0]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "decorator",
     [sb.at_rest, sb.recoverable, sb.eventually, sb.eventually_always, sb.leads_to(has_tried)],
@@ -89,6 +90,7 @@ def test_only_a_retry_that_never_succeeds_is_suspected(decorator):
     assert wrong.work - right.work > MAX_RETRY_WALKS * WALK_COST
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("drops", [{}, {"drops": 1}], ids=["row", "base scope"])
 def test_such_a_retry_is_no_pass(monkeypatch, drops):
     monkeypatch.setattr("splitbrain.deep.walks.Walks.search", lambda *arguments: None)
@@ -98,6 +100,7 @@ def test_such_a_retry_is_no_pass(monkeypatch, drops):
     assert report.violations[0].command.endswith("--property acknowledged")
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("decorator", [sb.at_rest, sb.recoverable, sb.eventually])
 def test_a_state_constraint_hides_no_such_retry(decorator, engine):
@@ -138,6 +141,7 @@ def test_a_long_walk_beyond_a_limit_decides_whether_the_goal_stays_reachable(
     assert sb.check(Lonely(), properties=["done_stays_reachable"], engine=engine).verdict == verdict
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("arguments", "verdict"),
     [({}, "undetermined"), ({"holds": "always"}, "undetermined"), ({"healed": True}, "holds")],
@@ -156,6 +160,7 @@ def test_a_second_search_that_is_cut_off_is_recorded(monkeypatch):
     assert result_with_a_drop(replication(sb.eventually(acknowledged))).has_untested_retries
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", ["at_rest(", "eventually(", "leads_to(lambda nodes: True, "])
 def test_the_order_of_sets_is_verified_for_each_form(tmp_path, command, monkeypatch, kind):
     monkeypatch.delenv(MARK, raising=False)
@@ -185,6 +190,7 @@ def test_a_goal_must_stay_reachable_only_where_it_is_owed(prop, verdict, engine)
     assert report.verdict == verdict
 
 
+@pytest.mark.ci
 def test_a_plain_check_tests_the_retries(tmp_path, command):
     model = write_pings(tmp_path, RETRIES + ALL)
     assert command("check", model, "--crashes", 0) == 0

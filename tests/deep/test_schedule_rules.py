@@ -82,10 +82,12 @@ def space_for(model):
     return Space(model_of(type(model)), model, {}, {}, (), all_properties=False)
 
 
+@pytest.mark.ci
 def test_a_row_that_cannot_complete_is_searched_at_full_size():
     assert summaries(diary(shorter_than(6))) == ["short fails with a crash and a restart"]
 
 
+@pytest.mark.ci
 def test_a_limit_of_one_property_is_searched_with_the_work_of_a_row():
     @sb.invariant()
     def restarts_are_counted(nodes):
@@ -107,6 +109,7 @@ def test_a_time_limit_multiplies_the_work_of_a_row(monkeypatch):
     assert summaries(diary(shorter_than(9)), time_limit=3600) != []
 
 
+@pytest.mark.ci
 def test_after_a_violation_the_rows_are_still_searched_for_the_other_properties(monkeypatch):
     @sb.invariant()
     def all_up(nodes, world):
@@ -116,6 +119,7 @@ def test_after_a_violation_the_rows_are_still_searched_for_the_other_properties(
     assert len(summaries(diary(all_up, shorter_than(6)))) == 2
 
 
+@pytest.mark.ci
 def test_after_a_violation_in_the_base_scope_the_work_goes_to_the_full_size(monkeypatch):
     @sb.invariant()
     def blank(nodes):
@@ -142,6 +146,7 @@ def test_after_a_violation_in_the_base_scope_the_work_goes_to_the_full_size(monk
     assert "nodes" not in dict(searched[0].parameters)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("restarts", "rounds", "cause"), [(2, 1, "2 restarts"), (1, 2, "a restart and rounds=2")]
 )
@@ -185,7 +190,7 @@ def never_enters_last(before, after):
     return avoids_last(after)
 
 
-@pytest.mark.release(readme=2, ci=5)
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize(
     "prop",
@@ -269,6 +274,7 @@ def test_a_search_whose_work_goes_to_states_completes_with_reductions(tmp_path):
         assert result.is_complete == may_reduce
 
 
+@pytest.mark.ci
 def test_the_restarts_of_the_base_scope_do_not_make_the_row_of_a_lone_crash_hold(
     tmp_path, monkeypatch
 ):

@@ -54,6 +54,7 @@ def sending_once(prop):
     return Once()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", [sb.eventually, sb.recoverable, sb.at_rest])
 def test_a_goal_that_one_loss_prevents_does_not_hold_under_loss(kind):
     model = sending_once(kind()(arrives))
@@ -63,6 +64,7 @@ def test_a_goal_that_one_loss_prevents_does_not_hold_under_loss(kind):
     assert (grades["drops"], grades["duplicates"]) == (Grade.UNDETERMINED, Grade.HOLDS)
 
 
+@pytest.mark.ci
 def test_an_invariant_holds_under_loss():
     model = sending_once(sb.invariant()(was_sent))
     assert "connected nodes" not in conditions(sb.check(model))
@@ -84,6 +86,7 @@ class Impatient(type(sending_once(never_gives_up))):
         return sb.Outcome(evolve(s, heard=True))
 
 
+@pytest.mark.ci
 def test_an_invariant_does_not_hold_under_loss_if_timers_wait_for_every_message():
     assert sb.check(Impatient(), network="bag", drops=1).verdict == "violated"
     assert "connected nodes, for never_gives_up" in conditions(sb.check(Impatient()))
@@ -100,6 +103,7 @@ Goal = type(sending_once(sb.at_rest()(arrives)))
 Safety = type(sending_once(sb.invariant()(was_sent)))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("model", "network", "names"),
     [("Goal", "set", ["arrives"]), ("Goal", "bag", []), ("Safety", "set", [])],

@@ -70,7 +70,7 @@ def claiming(parent, faults, most, sizes=(5,), **body):
 # -- ordered claims ---------------------------------------------------------------------------------
 
 
-@pytest.mark.release(readme=1, ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(("fatal", "nodes"), [(3, 3), (2, 3), (4, 3), (4, 5), (3, 5)])
 def test_a_stronger_claim_fails_wherever_a_weaker_one_does(fatal, nodes):
     models = [claiming(Fragile, *claim)(nodes=nodes, fatal=fatal) for claim in CLAIMS]
@@ -78,7 +78,7 @@ def test_a_stronger_claim_fails_wherever_a_weaker_one_does(fatal, nodes):
     assert verdicts == ["passed"] * (fatal - 1) + ["violated"] * (len(CLAIMS) - fatal + 1)
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("most", [None, "all-but-one"])
 def test_a_search_that_is_cut_off_is_followed_by_those_of_weaker_claims(monkeypatch, most):
     run = TrialRunner.run
@@ -112,12 +112,14 @@ class Wrapping(sb.Protocol):
         return sb.Outcome(evolve(s, restarts=s.restarts + 1))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("most", "verdict"), [(2, "passed"), (3, "violated"), (None, "violated")])
 def test_processes_that_restart_crash_more_often_than_there_are_processes(most, verdict):
     model = claiming(Wrapping, ["crash-recovery"], most, ())
     assert sb.deep_check(model(), partitions=0, pauses=0, drops=0, workers=1).verdict == verdict
 
 
+@pytest.mark.ci
 def test_the_report_counts_the_claimed_crashes_for_a_whole_run():
     report = sb.deep_check(claiming(Fragile, ["crash-stop"], "minority", ())(), **CRASHES)
     assert "at most 1 crash in a whole run" in repr(report)
@@ -127,6 +129,7 @@ def test_the_report_counts_the_claimed_crashes_for_a_whole_run():
 # -- a declared majority ----------------------------------------------------------------------------
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("kind", ["at_rest", "recoverable", "eventually_always"])
 def test_an_even_split_excuses_no_leader_but_not_two(tmp_path, kind, engine):
@@ -145,6 +148,7 @@ properties = (lowest_leads,)
 """.replace("KIND", 'at_rest(holds="with-majority")')
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("body", "verdict"), [("", "holds"), (HALF, "violated")])
 def test_two_leaders_conflict_although_only_one_node_may_lead(tmp_path, body, verdict):
     model = evolve(build_pings(tmp_path, LOWEST_LEADS + body), nodes=2)
@@ -194,6 +198,7 @@ EXEMPTION = """\
 """
 
 
+@pytest.mark.ci
 def test_an_exempt_minority_leaves_two_leaders_in_an_even_split(tmp_path, command):
     before = tmp_path / "before.py"
     before.write_text(SAME_LEADER)
@@ -216,6 +221,7 @@ def test_a_plain_check_advises_no_exemption_for_a_split_brain(tmp_path, command)
 # -- rows that test nothing -------------------------------------------------------------------------
 
 
+@pytest.mark.ci
 def test_a_row_whose_faults_excuse_every_property_is_vacuous(tmp_path):
     model = build_pings(tmp_path, ALL, SMALL, 'at_rest(holds="with-all-nodes")')
     grades = sb.deep_check(model, partitions=0, pauses=0, drops=0, workers=1).grades
@@ -223,6 +229,7 @@ def test_a_row_whose_faults_excuse_every_property_is_vacuous(tmp_path):
     assert (grades["crashes"], grades["restarts"]) == (Grade.VACUOUS, Grade.HOLDS)
 
 
+@pytest.mark.ci
 def test_the_claimed_crashes_are_vacuous_if_the_last_one_takes_the_majority(tmp_path):
     above = '@tolerates(max_crashes=2, bounds={"nodes": ()})'
     model = build_pings(tmp_path, "pass", above, 'at_rest(holds="with-majority")')
@@ -230,6 +237,7 @@ def test_the_claimed_crashes_are_vacuous_if_the_last_one_takes_the_majority(tmp_
     assert (grades["crashes"], grades["max_crashes"]) == (Grade.HOLDS, Grade.VACUOUS)
 
 
+@pytest.mark.ci
 def test_a_row_names_the_property_that_it_never_required(tmp_path, command):
     body = "properties = (goal, invariant(lambda nodes: len(nodes) == 3))"
     model = write_pings(tmp_path, body, SMALL, 'at_rest(holds="with-all-nodes")')
@@ -248,6 +256,7 @@ def test_a_row_of_faults_needs_more_than_two_nodes(is_only_a_pair, grade):
     assert row.grade is grade
 
 
+@pytest.mark.ci
 def test_only_the_rows_of_faults_are_sampled_if_three_nodes_are_too_many(monkeypatch):
     run = TrialRunner.run
 
@@ -260,6 +269,7 @@ def test_only_the_rows_of_faults_are_sampled_if_three_nodes_are_too_many(monkeyp
     assert (grades["crashes"], grades["nodes=2"]) == (Grade.SAMPLED, Grade.HOLDS)
 
 
+@pytest.mark.ci
 def test_a_row_is_not_vacuous_only_because_it_lacks_the_models_own_faults():
     prop = sb.invariant(about=lambda nodes, world: bool(world.down))(lambda nodes: len(nodes) == 3)
     own = {
@@ -271,6 +281,7 @@ def test_a_row_is_not_vacuous_only_because_it_lacks_the_models_own_faults():
     assert grades["pauses"] is Grade.HOLDS
 
 
+@pytest.mark.ci
 def test_a_row_that_tests_nothing_even_with_the_models_own_faults_is_vacuous():
     def is_tested(nodes, world):
         return len(nodes) == 3 and bool(world.down)
@@ -294,6 +305,7 @@ def none_or_both(nodes, world):
     return len(receiver.numbers) != 1 or receiver.id in world.down or bool(world.cut)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("rule", "word"), [("links", "reliable"), ("crash_mode", "clean")])
 def test_a_declared_rule_keeps_its_run_as_a_limit(rule, word):
     environment = sb.Environment(**{rule: word})
@@ -307,6 +319,7 @@ def test_a_declared_rule_keeps_its_run_as_a_limit(rule, word):
     assert f'The model declares {rule}="{word}".' in [each.limit for each in report.violations]
 
 
+@pytest.mark.ci
 def test_a_need_for_all_nodes_keeps_its_run_as_a_limit(tmp_path, command):
     model = write_pings(tmp_path, ALL, SMALL, 'at_rest(holds="with-all-nodes")')
     options = [f"--{name}={value}" for name, value in CRASHES.items()]

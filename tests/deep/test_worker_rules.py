@@ -19,6 +19,7 @@ from tests.support.counting import variant
 from tests.support.elections import space_of
 from tests.support.places import ROOT
 from tests.support.quorums import build_pings, write_pings
+from tests.tiers.markers import marked
 
 
 class InstantWorker:
@@ -41,6 +42,7 @@ class InstantWorker:
         return self._answers
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("time_limit", "count"), [(None, 0), (3600, 1)])
 def test_an_early_violation_counts_only_with_a_time_limit(monkeypatch, time_limit, count):
     def ask_for_one_of_two(schedule):
@@ -103,7 +105,8 @@ def answer_of_worker(space, trial):
         return runner.run(trial, [trial])
 
 
-@pytest.mark.parametrize("slack", [pytest.param(0, marks=pytest.mark.ci), 1])
+@pytest.mark.ci
+@pytest.mark.parametrize("slack", [0, 1])
 def test_a_worker_declines_a_model_whose_constant_the_caller_has_patched(
     tmp_path, monkeypatch, slack
 ):
@@ -114,8 +117,15 @@ def test_a_worker_declines_a_model_whose_constant_the_caller_has_patched(
     assert (answer is None) == bool(slack)
 
 
-@pytest.mark.release(ci=1, cases=3)
-@pytest.mark.parametrize("name", [model.name for model in installed()])
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        [model.name for model in installed()],
+        ci=["bully"],
+        release=["bully-election", "mongodb-pv0-election"],
+    ),
+)
 def test_a_worker_accepts_a_shipped_model(monkeypatch, name):
     monkeypatch.delenv(MARK)
     assert answer_of_worker(space_of(name), Trial(TrialScope(), (), 100))
@@ -144,6 +154,7 @@ def is_quorum(self, count):
     return count > math.floor(TABLE["sizes"][0] * CONFIG.size * Limits.size * helper())"""
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "change",
     [
@@ -168,7 +179,7 @@ def test_the_fingerprint_covers_what_the_model_can_reach(tmp_path, monkeypatch, 
     assert (fingerprint(model) == before) == change.startswith("UNUSED")
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_worker_accepts_a_class_that_travels_by_value(monkeypatch):
     monkeypatch.delenv(MARK)
     model = model_of(frozen(variant(environment=Environment(network="fifo"))))

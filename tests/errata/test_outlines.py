@@ -70,6 +70,7 @@ def test_a_forgotten_promise_takes_six_lines():
     assert story(trace).deciding() == {4, 5, 14, 20, 25}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 def test_a_replay_has_the_outline_as_data_and_rings_those_that_disagree(suffix, command, tmp_path):
     trace = replayed("one-ballot")
@@ -116,7 +117,7 @@ def test_a_reason_without_names_still_has_rings():
     assert replayed("late-accept").culprits == ("p1", "p2")
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_title_names_the_handler_that_raises():
     trace = searched("craq.py:Craq", "model-error")
     failure = "Craq.version_reply raised KeyError: 0"
@@ -127,6 +128,7 @@ def test_the_title_names_the_handler_that_raises():
     assert "The model fails#58;" in to_mermaid(trace)
 
 
+@pytest.mark.release
 def test_the_dead_successor_is_in_conflict_and_the_join_is_not():
     trace = searched("chord.py:Chord", "ideal_ring", crashes=1)
     assert marked_cells(trace) == {("successors entry 1", "n2")}

@@ -365,6 +365,7 @@ def vote_before_catching_up(name):
     return run
 
 
+@pytest.mark.release
 def test_an_unreached_term_makes_an_empty_log_the_most_advanced():
     run = vote_before_catching_up("safekeepers.py:ReportsUnreachedTerms")
     assert list(run.violations) == ["commits_survive"]

@@ -18,7 +18,7 @@ from benchmarks.first_violation.problems import (
 from benchmarks.tools import build_crate
 
 pytestmark = [
-    pytest.mark.release("toolchain"),
+    pytest.mark.release,
     pytest.mark.skipif(not shutil.which("cargo"), reason="cargo is not installed"),
 ]
 

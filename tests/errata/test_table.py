@@ -8,7 +8,6 @@ from attrs import frozen
 
 from splitbrain.loading.registry import find_all
 from tests.support.places import ROOT
-from tests.tiers.markers import SOAK
 
 FOLDER = ROOT / "examples/errata"
 #: The faulty versions whose commands take a few seconds. Most others run in the release tier.
@@ -49,7 +48,7 @@ class Scope:
         return self.arguments.split()[1:]
 
 
-#: A scope of each repair that is small enough for the release tier. CI runs the first case of a test.
+#: A scope of each repair that is small enough for the release tier.
 QUICK_SCOPES = [
     Scope("OneBallot", "epaxos.py:EPaxos --requests 1 --reduce", shows_error=False),
     Scope("Compacted", "epaxos.py:EPaxos --requests 3 --set ballots=0", shows_error=True),
@@ -103,7 +102,7 @@ MEASURED_SCOPES = list(starmap(parse_scope, read_table("The repairs")))
 
 def in_its_tier(error):
     if name(error) in SLOW:
-        return pytest.param(error, marks=SOAK)
+        return pytest.param(error, marks=pytest.mark.soak)
     marks = [] if name(error) in QUICK else [pytest.mark.release]
     return pytest.param(error, marks=marks)
 
@@ -112,7 +111,7 @@ def scope_cases(is_wanted=lambda scope: True):
     """The quick scopes, and for the soak the page's other scopes, which can take ten minutes."""
     quick = [pytest.param(scope, id=scope.error) for scope in QUICK_SCOPES if is_wanted(scope)]
     measured = [
-        pytest.param(scope, id=f"{scope.error}-measured", marks=SOAK)
+        pytest.param(scope, id=f"{scope.error}-measured", marks=pytest.mark.soak)
         for scope in MEASURED_SCOPES
         if is_wanted(scope) and scope not in QUICK_SCOPES
     ]
@@ -147,25 +146,26 @@ def assert_holds(result):
     assert re.search(r"^searched .* states, complete", report, re.MULTILINE), report
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("error", [in_its_tier(error) for error in ERRORS.values()], ids=name)
 def test_the_command_finds_the_error(check, error):
     assert_violated(check(error.faulty, error.options), error.property)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("scope", scope_cases())
 def test_the_repair_holds_in_its_scope(check, scope):
     assert_holds(check(scope.repair, scope.options))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("scope", scope_cases(lambda scope: scope.shows_error))
 def test_the_faulty_version_fails_in_a_scope_that_is_large_enough(check, scope):
     error = ERRORS[scope.error]
     assert_violated(check(error.faulty, scope.options), error.property)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("scope", scope_cases(lambda scope: scope.shows_error is False))
 def test_the_faulty_version_holds_in_a_scope_that_is_too_small(check, scope):
     assert_holds(check(ERRORS[scope.error].faulty, scope.options))
@@ -187,5 +187,6 @@ def test_the_tables_have_every_model():
     assert models == faulty | {scope.repair for scope in MEASURED_SCOPES}
 
 
+@pytest.mark.release
 def test_each_quick_or_slow_error_is_in_the_table():
     assert (QUICK | SLOW).issubset(ERRORS)

@@ -198,7 +198,7 @@ class Keyboard(Mouse):
         self._reach(name, "Tab")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("device", [Mouse, Keyboard])
 def test_two_leaders_another_branch_a_search_and_its_replay(explore, device, tmp_path, capsys):
     tab = explore("bully", "--set", "votes=off")
@@ -224,6 +224,7 @@ def test_two_leaders_another_branch_a_search_and_its_replay(explore, device, tmp
     assert tab.inner_text("#position") == "5 of 5"
 
 
+@pytest.mark.release
 def test_shortcuts_the_filter_and_the_address(explore):
     tab = explore("bully", "--set", "votes=off")
     tab.keyboard.press("/")
@@ -242,6 +243,7 @@ def test_shortcuts_the_filter_and_the_address(explore):
     tab.wait_for_selector("#status:has-text('step 1 of the address is not enabled')")
 
 
+@pytest.mark.release
 def test_markup_stays_text_and_a_search_can_be_cancelled(explore, tmp_path):
     (tmp_path / "marked.py").write_text(MODEL)
     tab = explore(tmp_path / "marked.py", "--set", f"name={MARKUP}")
@@ -262,17 +264,20 @@ def test_markup_stays_text_and_a_search_can_be_cancelled(explore, tmp_path):
     assert tab.inner_text("#position") == "4 of 4"
 
 
+@pytest.mark.release
 def test_a_trace_opens_at_its_end_with_its_claim(explore):
     tab = explore(ROOT / "models/bully/counterexamples/crashed-leader-never-replaced.trace")
     assert tab.inner_text("#position") == "1 of 1"
     assert "unreachable after step 1" in tab.text_content("svg")
 
 
+@pytest.mark.release
 def test_a_configuration_names_the_lanes(explore):
     tab = explore("elasticsearch", "--config", ROOT / "examples/elasticsearch-unsafe.yml")
     assert tab.locator("#lanes b").all_text_contents() == ["es-1", "es-2", "es-3"]
 
 
+@pytest.mark.release
 def test_a_long_run_loads_as_it_scrolls_and_fits_on_request(explore):
     tab = explore("raft", "--nodes", 6, "--set", "terms=8")
     Mouse(tab).press("Run until quiescent")
@@ -374,6 +379,7 @@ def saved_steps(tab):
     return schedule.load(tab.request.get(address).text()).steps
 
 
+@pytest.mark.release
 def test_a_double_click_and_a_held_key_act_once(visit, stack):
     served = Served(election(), stack)
     tab = settled(visit(served.url))
@@ -394,6 +400,7 @@ def test_a_double_click_and_a_held_key_act_once(visit, stack):
     assert not served.explorer.searches.latest.cancelled
 
 
+@pytest.mark.release
 def test_a_failed_or_slow_request_changes_no_later_choice(visit, stack):
     tab = settled(visit(Served(election("n1 campaign"), stack).url))
     tab.route("**/view?*", lambda route: route.abort())
@@ -422,6 +429,7 @@ def test_a_failed_or_slow_request_changes_no_later_choice(visit, stack):
     assert settled(tab).inner_text("#position") == "2 of 3"
 
 
+@pytest.mark.release
 def test_a_file_has_the_whole_run_unless_the_user_chooses_a_part(visit, stack):
     tab = settled(visit(Served(election("n1 campaign", "n2 campaign"), stack).url))
     Mouse(tab).press("Undo")
@@ -430,6 +438,7 @@ def test_a_file_has_the_whole_run_unless_the_user_chooses_a_part(visit, stack):
     assert saved_steps(tab) == ("n1 campaign",)
 
 
+@pytest.mark.release
 def test_a_search_moves_only_the_tab_that_still_waits_at_its_start(visit, stack):
     served = Served(election(*LOST_VOTE, crashes=1, restarts=1), stack)
     first, second = (settled(visit(served.url)) for _ in range(2))
@@ -471,6 +480,7 @@ def status_after_search(served, tab):
     return tab.inner_text("#status")
 
 
+@pytest.mark.release
 def test_a_search_after_a_split_vote_finds_the_goal_violated(visit, stack):
     campaigns = "n1 campaign", "n2 campaign", "n3 campaign"
     served = Served(election(*campaigns, properties=["one_leader", leader_is_possible]), stack)
@@ -478,6 +488,7 @@ def test_a_search_after_a_split_vote_finds_the_goal_violated(visit, stack):
     assert "leader_is_possible is violated" in status
 
 
+@pytest.mark.release
 def test_a_search_that_finds_nothing_names_its_properties(visit, stack):
     steps = *LOST_VOTE, "n3 campaign", "n2 RequestVote ← n3", "n3 Vote ← n2"
     properties = ["one_leader", no_more_votes_than_nodes]

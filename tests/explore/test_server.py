@@ -18,6 +18,7 @@ from splitbrain.search.api import Limits
 from splitbrain.traces.formats import schedule
 from tests.support.broken_model import BROKEN
 from tests.support.places import ROOT
+from tests.tiers.markers import marked
 
 ROUTES = [
     *(("GET", f"/{name}") for name in ("", "view", "diagram", "quiescent", "run.trace", "search")),
@@ -89,6 +90,7 @@ def test_a_long_diagram_is_sent_in_parts():
     assert numbers(client("/run.svg", run=path).text) == {*range(1, last + 1)}
 
 
+@pytest.mark.release
 def test_a_search_without_a_violation_reports_its_coverage(raft):
     result = raft.search(raft("/quiescent", run="0.0").json["run"])
     assert "run" not in result and "covers only these continuations" in result["message"]
@@ -137,8 +139,8 @@ def test_a_trace_does_not_load_the_file_that_it_names(tmp_path, capsys):
     assert "add --model" in capsys.readouterr().err
 
 
-@pytest.mark.release(ci=3)
-@pytest.mark.parametrize("name", entry_points())
+@pytest.mark.release
+@pytest.mark.parametrize("name", marked(entry_points(), ci=["bully", "kafka", "paxos-election"]))
 def test_every_model_can_be_stepped_searched_and_saved(name):
     model, random = find(name), Random(0)
     client, path = Client(Simulation(model.build({}))), "0"

@@ -335,7 +335,7 @@ def test_each_part_of_a_combined_fix_has_its_own_turn():
     assert ["not yet" in procedure.summary for procedure in own.fix.procedures] == [False, True]
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("etcdctl"), reason="etcdctl is not installed")
 @pytest.mark.parametrize(("flags", "size"), [([], 3), (["--force-new-cluster"], 1)])
 def test_real_members_stay_together_only_if_the_flag_goes_first(tmp_path, flags, size):

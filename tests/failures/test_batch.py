@@ -41,6 +41,7 @@ def found_in(lines):
     return [line for line in lines if " s: found: " in line]
 
 
+@pytest.mark.release
 def test_the_first_error_follows_its_own_search_and_that_of_the_reference(stderr_of):
     lines = stderr_of(UNSYNCED)
     assert lines[2].endswith(" s: found: data loss (node-down): ledger.yml:2")
@@ -53,6 +54,7 @@ def test_a_known_limit_is_not_announced(stderr_of, command):
     assert "known limit" in command.out
 
 
+@pytest.mark.release
 def test_a_violation_is_not_confirmed_if_a_limit_ends_the_reference(stderr_of, monkeypatch):
     def unless_reference(job, request):
         return run_job(job, request) if job.parameters else JobResult.undetermined(job, "time")
@@ -66,6 +68,7 @@ def test_the_line_names_a_value_that_the_files_leave_open(stderr_of):
     assert "(node-down), if nodes is 2: " in line
 
 
+@pytest.mark.release
 def test_the_line_has_no_secret(stderr_of):
     (line,) = found_in(stderr_of(UNSYNCED + "password: ledger.yml\n"))
     assert "ledger.yml" not in line

@@ -17,6 +17,7 @@ from splitbrain.search.api import Limits, StopReason
 from splitbrain.search.request import SearchRequest
 from tests.failures.scripted import THREE, UNSYNCED, finding, judged, ledger, when
 from tests.support.systems import audited
+from tests.tiers.markers import marked
 
 pytestmark = pytest.mark.usefixtures("project")
 
@@ -77,6 +78,7 @@ def assert_limits_only_undetermine(prepared, monkeypatch, request, state_limits)
         assert_no_further_claim(judge_with(prepared, search, monkeypatch), whole)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("text", "changes"),
     [
@@ -91,13 +93,18 @@ def test_a_limit_only_makes_cells_undetermined(text, changes, monkeypatch):
     assert_limits_only_undetermine(ledger(text, **changes), monkeypatch, request, (1, 4, 10))
 
 
-@pytest.mark.release(ci=1, cases=6, keep=["redis/recommended-3"])
-@pytest.mark.parametrize("folder", FOLDERS, ids=lambda path: f"{path.parts[-3]}/{path.name}")
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "folder",
+    marked(FOLDERS, release=["recommended-3"]),
+    ids=lambda path: f"{path.parts[-3]}/{path.name}",
+)
 def test_a_limit_only_makes_the_cells_of_each_system_undetermined(folder, monkeypatch):
     for prepared in audited(folder):
         assert_limits_only_undetermine(prepared, monkeypatch, SearchRequest(), (30, 1000))
 
 
+@pytest.mark.ci
 def test_a_required_column_needs_no_reference():
     script = when("writes_survive", fsync=False), when("writes_survive", "undetermined")
     assert judged(ledger(UNSYNCED), *script, require=["data-loss"]).verdict == "violated"
@@ -123,6 +130,7 @@ def test_the_loss_of_a_host_in_a_damaged_cluster_needs_every_open_value():
     assert _now(Cell("host-down", "availability", "holds"), cases).status == "undetermined"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", ["decided", "time", "memory", "states", "depth"])
 def test_a_search_that_a_limit_ends_is_not_final_even_if_it_is_decided(kind, monkeypatch):
     def stopped(plan):

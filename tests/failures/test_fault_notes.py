@@ -27,7 +27,6 @@ def test_only_a_pass_that_a_loss_could_break_assumes_clean_crashes(
     assert (CLEAN_CRASH_ASSUMPTION in crash_assumptions([cell])) == is_assumed
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("system", "is_assumed"), [("zookeeper", True), ("etcd", False)])
 def test_a_table_lists_clean_crashes_among_its_assumptions(system, is_assumed):
     (prepared,) = audited(ROOT / "tests/systems" / system / "contract/recommended-3")

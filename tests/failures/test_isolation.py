@@ -54,7 +54,7 @@ def audit_with(project, command, monkeypatch):
     return run
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("stage", [*HOOKS, *FUNCTIONS])
 def test_the_other_clusters_are_reported(stage, audit_with, command):
     assert audit_with(stage, "--format", "json") == 70
@@ -68,8 +68,8 @@ def test_the_other_clusters_are_reported(stage, audit_with, command):
     assert "Zq81x" not in command.out + command.err
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("stage", ["recognise", "checks"])
+@pytest.mark.release
+@pytest.mark.parametrize("stage", [pytest.param("recognise", marks=pytest.mark.ci), "checks"])
 def test_every_format_shows_the_error(stage, audit_with, command):
     assert audit_with(stage, "--out", "out", "--fail-on", "never") == 70
     names = ("index.html", *(name for name, _ in REPORTS.values()))
@@ -85,13 +85,13 @@ def test_a_list_shows_the_error(audit_with, command):
     assert "KeyError" in command.out and "good/ledger.yml" in command.out
 
 
+@pytest.mark.release
 def test_a_baseline_does_not_hide_the_error(audit_with):
     entry = 'file = "bad/ledger.yml"\ncluster = ""\nverdict = "no verdict"\nreason = "old"\n'
     Path("accepted.toml").write_text(f"[[accepted]]\n{entry}")
     assert audit_with("checks", "--baseline", "accepted.toml") == 70
 
 
-@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("stage", ["recognise", "membership", "checks", "in_safe_order"])
 def test_debug_gives_the_traceback(stage, audit_with, command):
     assert audit_with(stage, "--debug") != 0

@@ -118,6 +118,7 @@ def test_a_cause_that_also_replaces_the_containers_joins_the_move(ordered):
     assert all("in one edit" in summary for summary in summaries.values())
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("outcome", [founder_splits, lambda name, scope: None])
 def test_an_order_states_what_its_searches_assume_whatever_they_find(ordered, outcome):
     caution, _ = ordered(elasticsearch_with_one_founder(), Searches(outcome))
@@ -125,12 +126,14 @@ def test_an_order_states_what_its_searches_assume_whatever_they_find(ordered, ou
     assert caution.endswith("`GET _cluster/health` is green.")
 
 
+@pytest.mark.ci
 def test_an_order_that_only_restarts_servers_states_the_same(ordered):
     unsynced = warning("etcd/unsafe-no-fsync", "restart data-loss")
     caution, _ = ordered(etcd(volume="./e{n}:/data"), Searches(), unsynced)
     assert f"{ONE_AT_A_TIME} `etcdctl endpoint health --cluster`" in caution
 
 
+@pytest.mark.ci
 def test_without_a_violation_the_known_dangers_decide(ordered):
     caution, _ = ordered(elasticsearch_with_one_founder(), Searches())
     assert steps(caution) == [[NO_VOLUME]]
@@ -263,6 +266,7 @@ def test_a_server_returns_empty_only_if_its_data_does_not_persist(ordered):
         assert any(scope.get("lost_disks") for scope in scopes) == is_emptied
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("volume", ["v#", ""])
 def test_a_cluster_without_an_order_needs_no_further_search(ordered, volume):
     searches = Searches()
@@ -270,11 +274,13 @@ def test_a_cluster_without_an_order_needs_no_further_search(ordered, volume):
     assert not searches.jobs
 
 
+@pytest.mark.ci
 def test_a_hazard_without_a_remedy_is_no_step(ordered):
     unknown = warning("etcd/own", "restart data-loss", fix="")
     assert_unordered(*ordered(etcd(), Searches(), unknown), "no remedy is known for etcd/own")
 
 
+@pytest.mark.ci
 def test_a_step_gets_the_procedure_of_its_rule_although_it_names_no_fix(ordered):
     unsynced = warning("etcd/unsafe-no-fsync", "restart data-loss", fix="")
     _, summaries = ordered(etcd(volume="./e{n}:/data"), Searches(), unsynced)

@@ -10,7 +10,7 @@ UNSAFE = "members: [a, b, c]\nsync: no\n"
 FORMATS = ("text", "json", "junit", "sarif", "markdown")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("form", FORMATS)
 def test_each_format_has_rule_ids_fixes_and_unread_files(form, project, command):
     write(project, {"a/ledger.yml": UNSAFE, "b/ledger.yml": ""})
@@ -20,7 +20,6 @@ def test_each_format_has_rule_ids_fixes_and_unread_files(form, project, command)
         assert text in command.out
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "text",
     [
@@ -38,6 +37,7 @@ def test_no_output_has_a_password(text, project, command):
     assert "Tr0ub4dor" not in "".join([*outputs, command.out, command.err])
 
 
+@pytest.mark.release
 def test_out_removes_only_its_own_files(audit, project):
     write(project, {"out/ledger.svg": "mine", "out/index.html": "mine"})
     assert audit(UNSAFE, "--out", "out")["picture"] == "out/ledger-2.svg"
@@ -49,11 +49,13 @@ def test_out_removes_only_its_own_files(audit, project):
         assert Path("out", name).read_text() == "mine"
 
 
+@pytest.mark.release
 def test_written_traces_replay(audit, command):
     audit(UNSAFE, "--out", "out")
     assert command("replay", "out/ledger.trace") == 0
 
 
+@pytest.mark.release
 def test_a_baseline_with_rules_does_not_accept_a_new_error(audit):
     entry = 'file = "ledger.yml"\ncluster = ""\nverdict = "violated"\nreason = "scratch"\n'
     Path("baseline.toml").write_text(f'[[accepted]]\n{entry}rules = ["ledger/no-fsync"]\n')

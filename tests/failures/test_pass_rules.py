@@ -41,10 +41,12 @@ def with_rules(**changes):
     return evolve(SYSTEM, models=(evolve(SYSTEM.models[0], **changes),))
 
 
+@pytest.mark.ci
 def test_a_table_holds_if_every_search_does():
     assert judged(ledger()).exit_code == 0
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("verdict", ["undetermined", "vacuous"])
 def test_an_open_property_outweighs_a_known_limit_in_its_cell(verdict):
     script = when("cache_stays_warm"), when("writes_survive", verdict, restarts=1)
@@ -81,6 +83,7 @@ def test_a_row_without_a_search_does_not_hold(instead):
     assert judged(ledger(system=system)).exit_code == 20
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("reference", "expected"),
     [
@@ -95,6 +98,7 @@ def test_a_known_limit_needs_the_same_violation_in_the_reference(reference, expe
     assert status(judged(prepared, LOSS, reference), "restart", "data-loss") == expected
 
 
+@pytest.mark.ci
 def test_a_required_column_has_no_known_limit():
     prepared = ledger(system=with_rules(fixes=lambda spec, values: ()))
     assert judged(prepared, when("writes_survive"), require=["data-loss"]).exit_code == 12
@@ -116,16 +120,19 @@ def test_only_a_safe_stop_after_a_fault_is_a_warning(name, crashes, failover_req
     assert judged(prepared, when(name, nodes=5, crashes=crashes)).exit_code == code
 
 
+@pytest.mark.ci
 def test_the_worst_table_decides():
     second = when("one_writer", "undetermined", model="ledger-index")
     assert judged(ledger(THREE + "index: yes\n"), second).exit_code == 20
 
 
+@pytest.mark.ci
 def test_a_problem_of_the_input_leaves_no_verdict():
     assert judged(ledger(THREE + "sync: ${UNSET}\n")).exit_code == 10
     assert judged(evolve(ledger(), problems=(finding(severity="error"),))).exit_code == 10
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("nodes", [2, 3])
 def test_every_unspecified_value_must_hold(nodes):
     judgement = judged(ledger("sync: no\n"), when("one_writer", nodes=nodes, fsync=False))
@@ -155,6 +162,7 @@ def test_a_doubt_withdraws_holds_from_the_table_and_from_a_single_search(changes
     assert sweeping.Finding(case, report(Verdict.HOLDS)).exit_code == 20
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("changes", "is_doubted"),
     [
@@ -195,6 +203,7 @@ def test_a_present_outage_is_a_violation(cause, expected):
     assert status(judgement, "restart", "availability") == "undetermined"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("nodes", [2, 5])
 @pytest.mark.parametrize("verdict", ["holds", "undetermined", "violated"])
 def test_a_damaged_cluster_must_hold_both_intact_and_as_it_is(nodes, verdict):
@@ -202,6 +211,7 @@ def test_a_damaged_cluster_must_hold_both_intact_and_as_it_is(nodes, verdict):
     assert judgement.verdict == verdict
 
 
+@pytest.mark.ci
 def test_a_damaged_cluster_that_cannot_be_searched_does_not_hold():
     system = evolve(SYSTEM, checks=lambda cluster, given: [] if given else checks(cluster, given))
     assert judged(ledger(system=system, health=DEGRADED)).exit_code == 20
@@ -230,18 +240,21 @@ def test_a_fix_that_leaves_one_node_or_stops_writes_is_not_verified(after):
     assert verified_fix(after=after) is None
 
 
+@pytest.mark.ci
 def test_a_fix_must_hold_for_every_value_that_occurs():
     sizes = (Choice("nodes", {4: "4", 5: "5"}, "", "", every=True),)
     assert verified_fix(unspecified=sizes)
     assert not verified_fix(when("one_writer", nodes=5, fsync=True), unspecified=sizes)
 
 
+@pytest.mark.ci
 def test_a_fix_must_suit_the_damaged_cluster():
     assert verified_fix(health=DEGRADED)
     assert not verified_fix(when("one_writer", nodes=2, fsync=True), health=DEGRADED)
     assert not verified_fix(when("one_writer", nodes=2, fsync=False), health=DEGRADED)
 
 
+@pytest.mark.ci
 def test_a_fix_states_its_conditions_and_its_cost():
     denial = finding(denies=("availability",))
     assert "only if you also resolve ledger/own" in verified_fix(diagnostics=(denial,)).text

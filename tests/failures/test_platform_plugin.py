@@ -40,6 +40,7 @@ def install(tmp_path, monkeypatch):
     installed_platforms.cache_clear()
 
 
+@pytest.mark.release
 def test_a_package_adds_a_platform_and_a_system(project, install, command):
     install(f"{__name__}:FLEET")
     hosts = "a members=a,b,c sync=no\nb members=a,b,c sync=no\nc members=a,b,c sync=no\n"

@@ -56,6 +56,7 @@ def test_the_default_table_searches_only_the_reduced_instance(evaluate):
     assert answers(evaluation) == [("holds", False)] * 2 and evaluation.notes == ("small",)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("small", "crashes", "status"), [(2, 1, "holds"), (3, 3, "warning")])
 def test_the_real_size_decides(evaluate, small, crashes, status):
     evaluation = evaluate(small=small, crashes=crashes)
@@ -103,6 +104,7 @@ def test_the_real_size_leaves_time_for_the_reference(evaluate, monkeypatch):
     assert limits == [900, 720, 720, 180]
 
 
+@pytest.mark.release
 def test_two_down_does_not_apply_to_a_system_that_leaves_it_out(audit):
     cells = audit("members: [a, b, c, d, e]\n", "--deep")["scenarios"]
     assert [cell["verdict"] for cell in cells if cell["scenario"] == TWO_DOWN] == [
@@ -134,6 +136,7 @@ def combined(project):
     return run
 
 
+@pytest.mark.release
 def test_a_finding_of_a_hunt_counts_and_its_command_repeats_it(combined, command):
     searches = zen(2, 2), *at_real_size([zen(7, 1)], voters=7)
     assert combined(*searches, deep=False)[0].status == "holds"
@@ -144,6 +147,7 @@ def test_a_finding_of_a_hunt_counts_and_its_command_repeats_it(combined, command
     assert rerun["properties"][0]["trace_length"] == len(cell.result.trace.steps) - 1
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("reduced", "status"), [([zen(2, 2)], "holds"), ([], "undetermined")])
 def test_a_hunt_without_findings_decides_nothing(combined, reduced, status):
     cell, notes = combined(*reduced, *at_real_size([zen(3, 3)], ["partition"]))

@@ -56,6 +56,7 @@ def reports(judgements, capsys):
     return texts | {name: write(0, audit) for name, (_, write) in REPORTS.items()}
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("project")
 def test_every_format_says_once_to_audit_the_edited_files(capsys):
     fixed = judged(ledger(UNSYNCED), when("writes_survive", fsync=False))
@@ -72,7 +73,7 @@ def test_a_report_without_a_remedy_asks_for_no_second_audit(capsys):
     assert not [name for name, text in texts.items() if AUDIT_AGAIN in text]
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("options", [(), ("--partitions", 1)], ids=["table", "one search"])
 def test_check_also_says_to_audit_the_edited_files(command, options):
     file = ROOT / "examples/elasticsearch-unsafe.yml"

@@ -20,6 +20,7 @@ def report(project, command, page):
     return page
 
 
+@pytest.mark.release
 def test_the_keyboard_leads_from_a_cell_to_its_line_fix_and_trace(report):
     report.locator("section td a").first.focus()
     report.keyboard.press("Enter")
@@ -37,6 +38,7 @@ def test_markup_stays_text_and_a_narrow_window_does_not_scroll(report):
     assert report.evaluate("document.documentElement.scrollWidth") <= 360
 
 
+@pytest.mark.release
 def test_the_summary_counts_verdicts_and_explains_the_scenarios_shown(report):
     assert report.inner_text("h1 + p").startswith("1 violated")
     for key in ("Tab", "Enter"):

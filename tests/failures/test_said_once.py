@@ -55,6 +55,7 @@ def reports(project, capsys):
     return render
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", JUDGEMENTS)
 def test_every_report_states_the_cause_once(name, reports):
     judgement = JUDGEMENTS[name]()
@@ -117,11 +118,11 @@ def protective_texts(cluster):
         yield from (procedure["warning"] for procedure in each["procedures"])
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "path"),
     [
-        ("elasticsearch", "examples/elasticsearch-unsafe.yml"),
+        pytest.param("elasticsearch", "examples/elasticsearch-unsafe.yml", marks=pytest.mark.ci),
         ("elasticsearch", "examples/infrastructure/search"),
         ("elasticsearch", "examples/infrastructure/metrics"),
         ("mongodb", "examples/mongodb/initiate.js"),

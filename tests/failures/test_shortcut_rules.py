@@ -32,6 +32,7 @@ def test_a_table_trusts_a_shipped_model(ask_again, trusts_catalogue):
     assert ask_again.called != trusts_catalogue
 
 
+@pytest.mark.ci
 def test_a_plain_check_does_not(ask_again):
     check(Elasticsearch(nodes=2), max_states=20)
     assert ask_again.called

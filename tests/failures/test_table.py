@@ -26,12 +26,14 @@ def test_a_violation_that_the_reference_shares_is_a_known_limit(audit):
     assert cell(cluster, "host-down", "data-loss") == "not applicable"
 
 
+@pytest.mark.release
 def test_a_known_limit_does_not_hide_a_worse_violation_in_its_cell(audit):
     cluster = audit(THREE + "sync: no\n")
     assert (cluster["exit"], cell(cluster, "restart", "data-loss")) == (12, "error")
     assert (cluster["findings"][0]["rule"], cluster["line"]) == ("ledger/no-fsync", 2)
 
 
+@pytest.mark.release
 def test_stopping_safely_is_a_warning_unless_it_is_required(audit):
     cluster = audit(TWO)
     assert (cluster["exit"], cell(cluster, "node-down", "availability")) == (0, "warning")
@@ -39,11 +41,13 @@ def test_stopping_safely_is_a_warning_unless_it_is_required(audit):
     assert cluster["exit"] == 12 and cluster["verified_fixes"][0]["set"] == {"nodes": 3}
 
 
+@pytest.mark.release
 def test_no_fix_is_called_verified_if_none_passes(audit):
     cluster = audit(THREE, "--require", "data-loss")
     assert (cluster["exit"], cluster["verified_fixes"]) == (12, [])
 
 
+@pytest.mark.release
 def test_the_smallest_fix_combines_edits_and_passes(audit):
     broken = THREE + "sync: no\nfencing: no\n"
     (fix,) = audit(broken)["verified_fixes"]
@@ -52,6 +56,7 @@ def test_the_smallest_fix_combines_edits_and_passes(audit):
     assert audit(broken, "--set", "fsync=true", "--set", "fencing=true")["exit"] == 0
 
 
+@pytest.mark.release
 def test_one_cluster_gets_a_table_for_each_model(audit, command):
     cluster = audit(TWO + "index: true\n")
     assert cell(cluster, "node-down", "availability") == "warning"
@@ -75,6 +80,7 @@ def test_the_time_limit_leaves_cells_undetermined(audit):
     assert audit(THREE, "--time-limit", 0)["exit"] == 20
 
 
+@pytest.mark.release
 def test_every_value_of_an_unspecified_size_is_checked(audit):
     cluster = audit("port: 1\n", "--require", "availability")
     assert (cluster["exit"], cluster["nodes"]) == (20, "2 to 3")
@@ -90,6 +96,7 @@ def test_a_single_node_is_one_line(audit, command):
     assert command("audit", ".", "--require", "availability") == 20
 
 
+@pytest.mark.release
 def test_each_command_reruns_its_cell(audit, command):
     for entry in audit(TWO + "fencing: no\n")["scenarios"][:9]:
         assert command.json(*shlex.split(entry["command"])[1:])["verdict"] == entry["verdict"]
@@ -109,6 +116,7 @@ def test_a_fault_option_selects_one_search(audit, command):
     assert command(*arguments, "--deep") == 2
 
 
+@pytest.mark.release
 def test_identical_clusters_are_searched_once(project, command, monkeypatch):
     jobs, run = [], searcher.run_job
     monkeypatch.setattr(
@@ -119,6 +127,7 @@ def test_identical_clusters_are_searched_once(project, command, monkeypatch):
     assert "2 clusters" in command.out and len(jobs) == 3
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("line", "code", "rule"),
     [
@@ -136,6 +145,7 @@ def test_doubtful_input_is_reported_at_its_line(audit, line, code, rule):
     assert (rule, 2) in [(finding["rule"], finding["line"]) for finding in cluster["findings"]]
 
 
+@pytest.mark.release
 def test_an_unknown_value_that_cannot_decide_leaves_the_verdict(audit):
     assert audit(THREE + "port: ${PORT}\n")["exit"] == 0
     assert audit(THREE + "sync: ${SYNC}\n", "--set", "fsync=true")["exit"] == 0
@@ -147,6 +157,7 @@ def test_a_node_that_leaves_a_setting_unset_disagrees_with_one_that_sets_it(audi
     assert (cluster["exit"], cluster["also"]) == (10, [{"file": "b/ledger.yml", "line": 2}])
 
 
+@pytest.mark.release
 def test_an_option_without_effect_is_an_error(audit, command):
     audit(THREE)
     assert command("audit", ".", "--set", "fsinc=true") == 2

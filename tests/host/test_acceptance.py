@@ -40,7 +40,7 @@ def test_acceptance_of_the_first_check(splitbrain, tmp_path):
     assert "→" in whole_trace and "\r" not in whole_trace
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_acceptance_of_the_audit_of_the_examples(splitbrain, tmp_path):
     output = splitbrain("audit examples/infrastructure --out report --format json")
     verdicts = {cluster["file"]: cluster["verdict"] for cluster in json.loads(output)["clusters"]}

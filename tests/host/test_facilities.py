@@ -87,7 +87,7 @@ def bare_system(request, monkeypatch, tmp_path):
     monkeypatch.setattr(Path, "open", open_kernel_file)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 def test_a_check_needs_no_facility(bare_system, command, tmp_path):
     check = "check", "two-phase-commit", "--workers", 2
     expected = command.json(*check)

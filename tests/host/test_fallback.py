@@ -6,6 +6,7 @@ import sys
 import pytest
 
 from splitbrain.table.native.cache import compile_all
+from tests.tiers.markers import marked
 
 #: Breaks something in every process of a command, also in the workers of a pool.
 BREAKS = {
@@ -26,7 +27,7 @@ def run(tmp_path, monkeypatch, broken, *args):
     return subprocess.run(command, capture_output=True, encoding="utf-8", check=False)
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.parametrize("broken", BREAKS)
 def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
     done = run(tmp_path, monkeypatch, broken, "check", "paxos", "--verbose")
@@ -35,6 +36,7 @@ def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
     assert "reference engine" in " ".join(done.stdout.split())
 
 
+@pytest.mark.release
 def test_the_workers_of_a_pool_warn_once_together(tmp_path, monkeypatch):
     broken = "the system refuses executable memory"
     rows = "two-phase-commit/no-crash", "two-phase-backup/both-fail"
@@ -42,8 +44,8 @@ def test_the_workers_of_a_pool_warn_once_together(tmp_path, monkeypatch):
     assert (done.returncode, done.stderr.count("slower reference engine")) == (0, 1)
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("broken", BREAKS)
+@pytest.mark.release
+@pytest.mark.parametrize("broken", marked(BREAKS, ci=["llvmlite is missing"]))
 def test_the_table_engine_fails_with_the_reason(tmp_path, monkeypatch, broken):
     done = run(tmp_path, monkeypatch, broken, "check", "paxos", "--engine", "table")
     assert done.returncode == 70 and "search could not be" in done.stderr

@@ -29,7 +29,7 @@ def symbols(code):
     return defined, needed
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "name",
     [pytest.param(name, marks=() if name in SAMPLE else pytest.mark.release) for name in kernels()],

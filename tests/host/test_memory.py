@@ -15,6 +15,7 @@ from splitbrain.host.memory import available, group_room, peak, resident
 MEGABYTE = 1 << 20
 
 
+@pytest.mark.release
 def test_resident_memory_follows_an_allocation() -> None:
     before = resident()
     block = np.ones(64 * MEGABYTE, dtype=np.int8)

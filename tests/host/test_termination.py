@@ -41,6 +41,7 @@ def test_prove_stops_and_passes_on_sigterm(monkeypatch):
     assert received == [signal.SIGTERM]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("preparation", "descriptor", "is_interrupted"),
     [

@@ -31,6 +31,7 @@ def spin():
         pass
 
 
+@pytest.mark.release
 def test_an_endless_loop_is_stopped(monkeypatch):
     monkeypatch.setattr("splitbrain.semantics.watchdog.GRACE", 0)
     with pytest.raises(Stopped, match="time"), Watchdog(seconds=0):

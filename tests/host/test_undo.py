@@ -109,7 +109,7 @@ def assert_always_restored(action):
     assert any(Path(code.co_filename).name == "undo.py" for code, *_ in seen)
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "block",
     [
@@ -161,6 +161,7 @@ def test_the_recording_of_reads_is_undone():
     assert_always_restored(record)
 
 
+@pytest.mark.release
 def test_the_import_path_of_a_model_is_undone(tmp_path):
     path = tmp_path / "empty.py"
     path.touch()
@@ -172,6 +173,7 @@ def test_the_import_path_of_a_model_is_undone(tmp_path):
     assert_always_restored(load)
 
 
+@pytest.mark.release
 def test_the_state_of_a_contender_is_undone(tmp_path, monkeypatch):
     (tmp_path / "interrupted_app.py").touch()
     monkeypatch.syspath_prepend(tmp_path)

@@ -54,6 +54,7 @@ def check(tmp_path, command):
     return check
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("options", "code"), [(HUNT, 20), ((), 21)])
 def test_a_check_builds_once_and_shows_the_output(check, command, tmp_path, options, code):
     assert check("--json", *options) == code

@@ -32,6 +32,7 @@ class Scripted(Subprocess):
     def read(self, operation): ...
 
 
+@pytest.mark.release
 def test_a_stale_read_is_exported_and_replayed(command, tmp_path):
     trace, run = tmp_path / "run.trace", tmp_path / "run.jsonl"
     options = "--search", "hunt", "--walks", 100, "--workers", 1, "--property", "linearizable"
@@ -43,7 +44,7 @@ def test_a_stale_read_is_exported_and_replayed(command, tmp_path):
     assert command("replay", trace, "--model", stores.__file__) == 0
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_an_exhaustive_search_tests_every_history(engine):
     def search(bug, requests):

@@ -113,6 +113,7 @@ def start(write):
     return lambda *parts, **options: Simulation(find(write(*parts, **options)).build({"nodes": 1}))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("search", [[], ["--search=hunt", "--ci", "--walks=5"]], ids=str)
 def test_the_error_has_the_line_and_the_member(write, command, search):
     model = write(invariant('v.role == "owner"'))
@@ -124,11 +125,13 @@ def test_the_error_has_the_line_and_the_member(write, command, search):
     assert "holds" not in command.out
 
 
+@pytest.mark.ci
 def test_the_advice_gives_the_violation(write):
     model = find(write(invariant("v.role == Role.OWNER"))).build({"nodes": 2})
     assert check(model).verdict == "violated"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("condition", "advice"),
     [
@@ -180,6 +183,7 @@ def test_an_impossible_comparison_is_refused(start, condition, advice):
     assert advice in str(error.value)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "condition",
     [
@@ -195,6 +199,7 @@ def test_a_property_that_has_only_the_text_of_a_member_is_refused(start, conditi
         start(invariant(condition))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "condition",
     [
@@ -302,12 +307,14 @@ def test_a_field_is_followed(start, source):
         start(source)
 
 
+@pytest.mark.ci
 def test_the_goal_of_a_recovery_is_examined(start):
     recovery = '    recovery = Recovery(goal=lambda views: views[0].role != "owner")\n'
     with pytest.raises(ModelError, match=MEMBER):
         start(invariant("False"), adapter=WORKER + recovery)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("condition", "guard"), [('v.role == "owner"', "True"), ("False", 'self.view.role == "idle"')]
 )

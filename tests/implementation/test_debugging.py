@@ -102,12 +102,14 @@ def test_only_the_driver_that_repeats_a_finding_is_asked_for_a_log(command, monk
     assert repeating == "1"
 
 
+@pytest.mark.release
 def test_the_log_includes_the_step_that_ends_the_driver(command):
     write_ticker("panics")
     assert command(*HUNT) == 12
     assert LOG.read_text().endswith("| panic: the last words\n")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("file", ["run.trace", "run.json"])
 def test_replay_shows_records_under_the_titled_delivery(command, file):
     write_pinger(leads=True)
@@ -121,7 +123,7 @@ def test_replay_shows_records_under_the_titled_delivery(command, file):
         assert not re.search(r"\bMessage\b", Path(diagram).read_text(encoding="utf-8"))
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_the_log_covers_the_start_of_a_recovery_phase(command):
     write_pinger(leads=False)
     assert command(*HUNT, "--property=recovers") == 13
@@ -141,6 +143,7 @@ def test_another_file_is_neither_replaced_nor_removed(command):
     assert LOG.read_text() == "notes"
 
 
+@pytest.mark.release
 def test_an_earlier_log_is_replaced_or_removed(command, monkeypatch):
     write_pinger(leads=True)
     assert command(*CHECK) == 12
@@ -220,6 +223,7 @@ def test_a_driver_that_ignores_the_end_of_input_is_killed(tmp_path, monkeypatch)
     assert not waits
 
 
+@pytest.mark.release
 def test_the_driver_of_a_worker_exits_normally(command, tmp_path, monkeypatch):
     monkeypatch.delenv(MARK)
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
@@ -228,6 +232,7 @@ def test_the_driver_of_a_worker_exits_normally(command, tmp_path, monkeypatch):
     assert len(list(tmp_path.glob("*.exited"))) == 2
 
 
+@pytest.mark.release
 def test_the_command_ends_its_driver_before_it_exits(command, tmp_path):
     write_ticker("continues")
     assert command(*HUNT) == 12

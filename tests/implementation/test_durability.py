@@ -100,6 +100,7 @@ def test_a_sole_voter_needs_no_learner(monkeypatch):
     assert check(Hasty.model(), requests=1).verdict == "holds"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", ["trace", "json"])
 @pytest.mark.parametrize("model", [Hasty.model(voters="12"), Undeclared.model()], ids=repr)
 def test_a_trace_replays_under_the_rule_that_found_it(model, suffix, command, tmp_path):

@@ -83,5 +83,6 @@ def test_candidates_that_fail_only_with_equal_timeouts_are_not_stuck(adapter):
     assert tallies["recovered"] == tallies["recovery_phases"] > 0
 
 
+@pytest.mark.release
 def test_candidates_that_fail_in_every_order_are_stuck():
     assert hunt(votes=False).traces["recovers"].recovery.stage == "agree on a leader"

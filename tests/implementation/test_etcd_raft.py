@@ -36,7 +36,7 @@ def splitbrain(folder, words, *more):
     return json.loads(run([*MAIN, *words.split(), *more, "--json"], folder).stdout)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_a_hunt_finds_a_reverted_fix(tmp_path, monkeypatch):
     """Before the library's commit bd3c759, a leader could leave a joint configuration twice."""
     require(["go", "mod", "download"], STORE)
@@ -56,7 +56,7 @@ def test_a_hunt_finds_a_reverted_fix(tmp_path, monkeypatch):
     assert not splitbrain(folder, replay)["replays"]
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "options", "code"),
     [
@@ -73,7 +73,7 @@ def test_a_bug_is_found_and_replays(release, tmp_path, version, options, code):
     assert splitbrain(folder, "replay --model etcd_store.py", trace)["replays"]
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("adapter", "events"),
     [
@@ -90,7 +90,7 @@ def test_the_current_release_recovers(release, adapter, events):
     assert events <= {name.partition("(")[0] for name, n in found["coverage"].items() if n}
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "name", "printed"),
     [
@@ -106,13 +106,12 @@ def test_without_the_checker(release, version, name, printed):
     assert printed in run(["go", "test", "-vet=off", "-v", "-run", name], release(version)).stdout
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_an_unknown_field_of_the_config_is_an_error(release):
     found = splitbrain(release("3.7.0"), f"check etcd_store.py {HUNT} --walks 1 --set config=Max=1")
     assert "cannot set raft.Config.Max" in json.dumps(found)
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("version", "error"), [("3.4.0", "is not a release of"), ("3.6.0", "cannot build 3.6.0 in")]
 )

@@ -55,6 +55,7 @@ def rolled(harness, times):
     return simulation
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("is_live", [False, True])
 @pytest.mark.parametrize(("harness", "expected"), [(VARIED, DRAWS), (Harness(), DRAWS[:1] * 3)])
 def test_draws_across_events_and_restarts(harness, expected, is_live):
@@ -98,6 +99,7 @@ def test_a_stored_run_restores_its_harness(suffix, command, tmp_path):
     assert simulation.plan.subject.harness == VARIED
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("search", "recovery"), [("hunt", NEWEST_RECOVERY), ("bfs", 1)])
 def test_a_continued_run_keeps_its_random_numbers(search, recovery, command, tmp_path):
     start = tmp_path / "start.trace"

@@ -78,7 +78,7 @@ def test_the_json_text_of_a_driver_is_shown_by_its_fields():
     assert "n2 Message ← n1 vote(term 1)" in labels
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("file", ["new.trace", "new.json"])
 def test_a_new_trace_has_the_fields_and_replays(command, file):
     assert command(*CHECK, f"--out={file}") == 12
@@ -92,16 +92,19 @@ def test_an_earlier_trace_replays(command, file):
     assert command("replay", file, "--model=ballot.py") == 0
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("file", ["leaders.trace", "leaders.json"])
 def test_an_earlier_trace_opens_as_a_simulation(file):
     assert "election_safety" in Simulation.from_trace(file, find("ballot.py")).violations
 
 
+@pytest.mark.release
 def test_an_earlier_accepted_finding_still_accepts(command):
     assert command(*HUNT, "--findings=findings") == 20
     assert "Only accepted violations" in command.out
 
 
+@pytest.mark.release
 def test_an_earlier_finding_still_fails(command):
     assert command(*HUNT, "--findings=findings/accepted") == 12
     assert "still fails" in command.out

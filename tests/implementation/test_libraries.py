@@ -69,7 +69,7 @@ def violations(found):
     return {p["name"]: p["trace_length"] for p in broken}
 
 
-@pytest.mark.release("five seconds", soak=["commit-stays", "two-batches", "one-batch"])
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "options", "expected"),
     [
@@ -81,14 +81,15 @@ def violations(found):
         ),
         pytest.param("0.3.17", f"{RESTART} --requests 0 --set beats=0", {}, id="one-leader"),
         pytest.param("0.3.11", TWO_TERMS, {"applied_versions_never_fall": 12}, id="commit-falls"),
-        pytest.param("0.3.17", TWO_TERMS, {}, id="commit-stays"),
+        pytest.param("0.3.17", TWO_TERMS, {}, id="commit-stays", marks=pytest.mark.soak),
         pytest.param(
             "0.3.17",
             f"{TWO_WRITES} --set batch=7",
             {"committed_entries_are_durable": 19},
             id="two-batches",
+            marks=pytest.mark.soak,
         ),
-        pytest.param("0.3.17", TWO_WRITES, {}, id="one-batch"),
+        pytest.param("0.3.17", TWO_WRITES, {}, id="one-batch", marks=pytest.mark.soak),
     ],
 )
 def test_pysyncobj(release, version, options, expected):
@@ -96,7 +97,7 @@ def test_pysyncobj(release, version, options, expected):
     assert (found["exit_code"], violations(found)) == (12 if expected else 0, expected)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("size", "lost"), [("40000", "['z']"), ("100", "[]")])
 def test_pysyncobj_loses_a_write_without_the_checker(release, size, lost):
     words = [sys.executable, EXAMPLES / "syncobj_lost_write.py", size]
@@ -106,7 +107,7 @@ def test_pysyncobj_loses_a_write_without_the_checker(release, size, lost):
     assert printed.endswith(f"lost: {lost}\n")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("size", "committed"), [("40000", []), ("100", ["x", "y", "z"])])
 def test_pysyncobj_is_stuck_without_the_checker(release, size, committed):
     words = [sys.executable, EXAMPLES / "syncobj_stuck.py", size]
@@ -114,18 +115,20 @@ def test_pysyncobj_is_stuck_without_the_checker(release, size, committed):
     assert printed == f"a leads: True; committed: {committed}\n"
 
 
+@pytest.mark.release
 def test_pysyncobj_logs_in_a_replay(release):
     output = replay("syncobj.py", "syncobj_falling_commit", release("0.3.17"))
     assert "n2| CRITICAL pysyncobj.syncobj: truncating already-applied" in output
 
 
+@pytest.mark.release
 def test_pysyncobj_recovers_with_one_batch(release):
     hunt = "--search hunt --workers 1 --walks 50 --time-limit 3600 --property recovers"
     found = check("syncobj.py", f"{hunt} --set batch=65536", release("0.3.17"))
     assert (found["exit_code"], found["tallies"]["recovered"]) == (20, 50)
 
 
-@pytest.mark.release("toolchain", soak=["two-terms"])
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
@@ -133,7 +136,7 @@ def test_pysyncobj_recovers_with_one_batch(release):
             f"{RESTART} --set stores_vote=false", {"election_safety": 8}, id="two-leaders"
         ),
         pytest.param(RESTART, {}, id="one-leader"),
-        pytest.param("--set terms=2", {}, id="two-terms"),
+        pytest.param("--set terms=2", {}, id="two-terms", marks=pytest.mark.soak),
     ],
 )
 def test_etcd(go, options, expected):
@@ -141,33 +144,32 @@ def test_etcd(go, options, expected):
     assert (found["exit_code"], violations(found)) == (12 if expected else 0, expected)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_etcd_status_is_an_incomplete_key(go):
     found = check("etcd_raft/etcd_raft.py", "--set status_key=true", go)
     assert found["exit_code"] == 75
     assert "incomplete state key" in found["error"]["message"]
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_etcd_logs_in_a_saved_finding(go, tmp_path):
     options = f"{RESTART} --set stores_vote=false --out {tmp_path}/run.trace"
     check("etcd_raft/etcd_raft.py", options, go)
     assert (tmp_path / "run.log").read_text(encoding="utf-8").count("became leader") == 2
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_hashicorp_logs_under_the_right_step_of_a_replay(go):
     output = replay("hashicorp_raft/hashicorp_raft.py", "hashicorp_demotion", go)
     assert output.index(" 3. n2") < output.index("n2| [INFO] election won") < output.index(" 4. n3")
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_hashicorp_durability_accepts_a_brief_sole_voter_in_a_replay(go):
     output = replay("hashicorp_raft/hashicorp_raft.py", "hashicorp_sole_voter", go)
     assert "the last state does not violate committed_entries_are_durable" in output
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("holders", "change", "is_durable"),
     [
@@ -189,20 +191,20 @@ def test_hashicorp_durability(holders, change, is_durable):
     assert (result is True) == is_durable
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_raft_rs_logs_in_a_replay(raft_rs):
     output = replay(raft_rs / "raft_rs_store.py", "raft_rs_stuck", ENVIRONMENT)
     assert "n3| INFO became leader at term 1" in output
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_raft_rs_survives_a_snapshot_during_a_change_in_a_replay(raft_rs):
     output = replay(raft_rs / "raft_rs_store.py", "raft_rs_snapshot_in_change", ENVIRONMENT)
     assert "8. n1 request_snapshot" in output
     assert "non-joint" not in output
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_raft_rs_old_loses_an_entry_in_a_run_that_the_fix_passes(raft_rs, monkeypatch):
     monkeypatch.chdir(raft_rs)
     hunt = "--search hunt --workers 1 --walks 500 --time-limit 3600 --out run.jsonl"
@@ -214,7 +216,7 @@ def test_raft_rs_old_loses_an_entry_in_a_run_that_the_fix_passes(raft_rs, monkey
     assert run([*replay, "run.jsonl"], raft_rs).returncode == 0
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize("async_writes", ["false", "true"])
 def test_raft_rs_has_no_finding_without_snapshot_requests(raft_rs, async_writes):
     options = f"--set snapshot_requests=0 --set async_writes={async_writes}"
@@ -222,7 +224,7 @@ def test_raft_rs_has_no_finding_without_snapshot_requests(raft_rs, async_writes)
     assert check(raft_rs / "raft_rs.py", f"{hunt} {options}", ENVIRONMENT)["exit_code"] == 20
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("arguments", "entry"), [([], '"" of term 2'), (["no-request"], '"y" of term 1')]
 )
@@ -235,7 +237,7 @@ def test_raft_rs_loses_a_write_on_its_own(raft_rs, arguments, entry):
     ]
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("program", "symptom", "control"),
     [
@@ -249,7 +251,7 @@ def test_raft_rs_fails_on_its_own(raft_rs, program, symptom, control):
     assert run([*command, "control"], raft_rs).stdout.endswith(f"{control}\n")
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("adapter", "name", "options"),
     [

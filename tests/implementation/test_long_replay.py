@@ -100,11 +100,13 @@ def test_a_saved_finding_runs_each_event_once(inputs):
     assert inputs == INPUTS
 
 
+@pytest.mark.release
 def test_a_simulation_of_a_trace_runs_no_other_event(inputs):
     Simulation.from_trace("run.trace", find("adapter.py"))
     assert set(inputs) == set(INPUTS)
 
 
+@pytest.mark.release
 def test_an_impossible_step_is_reported_with_the_possible_ones(command, inputs):
     write_run(["n1 tick", "n2 Message ← n1 pong"])
     assert command(*REPLAY, "run.trace") == 30

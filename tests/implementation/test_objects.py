@@ -84,7 +84,7 @@ class VoterModel(Protocol):
         return LeaderView(id=s.id, leads=bool(s.votes), term=int(bool(s.voted)))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "faults",
     [{}, {"crashes": 1, "restarts": 1}, {"network": "fifo", "drops": 1}, {"duplicates": 1}],
@@ -97,6 +97,7 @@ def test_has_the_states_of_the_equivalent_model(faults):
     assert ours.distinct == theirs.distinct
 
 
+@pytest.mark.release
 def test_a_lost_disk_is_empty():
     report = check(Voter, crashes=1, restarts=1, lost_disks=1, properties=("election_safety",))
     kinds = [step.action.kind for step in report.traces["election_safety"].steps[1:]]
@@ -104,6 +105,7 @@ def test_a_lost_disk_is_empty():
     assert "disk-lost" in kinds
 
 
+@pytest.mark.release
 def test_messages_of_the_constructor_are_in_flight():
     class Eager(Voter):
         def __init__(self, id, peers, disk, send):
@@ -115,6 +117,7 @@ def test_messages_of_the_constructor_are_in_flight():
     check(Eager).assert_holds()
 
 
+@pytest.mark.release
 def test_a_message_is_copied_when_sent_and_when_delivered():
     class Reusing(Voter):
         @timeout(when=lambda self: self.voted is None)
@@ -140,6 +143,7 @@ class OneCandidate(Voter):
         super().stand()
 
 
+@pytest.mark.release
 def test_an_ignored_attribute_that_matters_is_an_error():
     class Ignoring(OneCandidate):
         ignore = ("votes",)
@@ -161,6 +165,7 @@ class Patient(Voter):
             self.leads = True
 
 
+@pytest.mark.release
 def test_hidden_state_that_takes_several_inputs_to_matter_is_an_error(monkeypatch):
     with pytest.raises(ModelError, match="incomplete state key"):
         check(Patient, nodes=2)
@@ -223,6 +228,7 @@ def test_a_counterexample_that_only_an_incomplete_key_allows_is_an_error():
         check(Cautious)
 
 
+@pytest.mark.release
 def test_a_real_counterexample_is_confirmed_and_shows_views_and_labels():
     report = check(Forgetful, crashes=1, restarts=1)
     assert report.report.notes == ("traces were confirmed on long-lived nodes",)
@@ -322,7 +328,7 @@ def stamping(stamp):
     return Stamping
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "stamp", [lambda: time.time_ns(), lambda: monotonic(), lambda: random.uniform(1, 2)]
 )
@@ -485,6 +491,7 @@ def test_parameters_reach_the_node_and_can_be_overridden():
 # -- the command line ---------------------------------------------------------------------------
 
 
+@pytest.mark.release
 def test_the_tutorial_finds_replays_and_draws_its_bug(command, tmp_path):
     files = [tmp_path / f"run.{kind}" for kind in ("trace", "json", "svg")]
     faults = "--set", "terms=1", "--crashes", 1, "--restarts", 1, "--property", "election_safety"
@@ -499,6 +506,7 @@ def test_the_tutorial_finds_replays_and_draws_its_bug(command, tmp_path):
     assert command("lint", TUTORIAL) == 0
 
 
+@pytest.mark.release
 def test_a_search_from_a_stored_run_confirms_the_whole_run(command, tmp_path):
     faults = "--set", "terms=1", "--crashes", 1, "--restarts", 1, "--property", "election_safety"
     file = tmp_path / "run.trace"
@@ -508,6 +516,7 @@ def test_a_search_from_a_stored_run_confirms_the_whole_run(command, tmp_path):
     assert "confirmed on long-lived nodes" in command.out
 
 
+@pytest.mark.release
 def test_the_explorer_steps_and_searches():
     simulation = Simulation(Forgetful.model(), crashes=1, restarts=1)
     explorer = ExplorerApp(Runs(simulation, {}), (0,), "", Limits())
@@ -524,6 +533,7 @@ def test_the_explorer_steps_and_searches():
     assert "← n1 ask" in ask("/run.trace", found["run"]).text
 
 
+@pytest.mark.release
 def test_no_other_process_is_asked_to_repeat_calls(monkeypatch, capsys):
     monkeypatch.delenv(MARK)
     report = check(Voter, nodes=2)

@@ -7,7 +7,7 @@ import pytest
 
 from tests.support.toolchains import copy_example, require, run
 
-pytestmark = pytest.mark.release("toolchain")
+pytestmark = pytest.mark.release
 
 
 @pytest.fixture(scope="module")
@@ -22,8 +22,9 @@ def hunt(folder, arguments):
     return json.loads(run([sys.executable, *words.split()], folder).stdout)
 
 
-@pytest.mark.release(cases=1)
-@pytest.mark.parametrize("adapter", ["openraft.py", "openraft_old.py"])
+@pytest.mark.parametrize(
+    "adapter", ["openraft.py", pytest.param("openraft_old.py", marks=pytest.mark.soak)]
+)
 def test_it_serves_clients_and_its_runs_repeat(folder, adapter):
     options = "--ci --walks 60 --property linearizable --set changes=0 --set late_flush=false"
     report = hunt(folder, f"{adapter} {options}")

@@ -56,7 +56,7 @@ def write_adapter(at_tick="", at_start=""):
     Path("adapter.py").write_text(ADAPTER.format(at_tick=at_tick, at_start=at_start))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "statement",
     [
@@ -82,6 +82,7 @@ def test_the_output_of_walks_is_bounded(command, search):
     assert command.out.count("chatter") == EXCERPT_LINES
 
 
+@pytest.mark.release
 def test_json_output_stays_valid(command):
     write_adapter("print('chatter')")
     assert command(*CHECK, "--json", "--out=run.trace") == 12
@@ -98,6 +99,7 @@ def test_a_node_that_cannot_start_has_its_output_in_the_error(command):
     assert "output: no configuration" in command.out + command.err
 
 
+@pytest.mark.release
 def test_a_breakpoint_and_a_warning_reach_the_user():
     write_adapter("warnings.warn('out' + 'dated'); breakpoint()")
     result = subprocess.run(

@@ -71,7 +71,7 @@ def only_samples(monkeypatch):
     take_no_stepwise_walks(monkeypatch)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.usefixtures("only_samples")
 def test_a_driver_that_exits_in_a_plan_is_reported_with_its_inputs(hunt):
     code, output = hunt("--set=bug=exit")
@@ -81,7 +81,7 @@ def test_a_driver_that_exits_in_a_plan_is_reported_with_its_inputs(hunt):
     assert hunt("--set=bug=exit", "--set=terms=8")[0] == 0
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.usefixtures("only_samples")
 def test_a_panic_in_a_plan_can_be_accepted(hunt, tmp_path):
     options = "--set=bug=panic", f"--findings={tmp_path}"
@@ -92,7 +92,7 @@ def test_a_panic_in_a_plan_can_be_accepted(hunt, tmp_path):
     assert "accepted findings that still occur: 1" in output
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_workers_sample_their_walks_too(hunt, monkeypatch):
     monkeypatch.setattr("splitbrain.checks.hunt_runner.hunting.ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
@@ -103,7 +103,7 @@ def test_workers_sample_their_walks_too(hunt, monkeypatch):
     assert "the driver ran" in output
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.usefixtures("only_samples")
 def test_a_driver_offers_plans_only_if_the_checker_asks(hunt, adapter, monkeypatch):
     request = {"id": "n1", "nodes": ["n1"], "parameters": {}, "inputs": [{"type": "start"}]}

@@ -22,8 +22,8 @@ def declaring(**members):
     return type("Declaring", (Store,), members)
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("suffix", ["trace", "json"])
+@pytest.mark.release
+@pytest.mark.parametrize("suffix", [pytest.param("trace", marks=pytest.mark.ci), "json"])
 def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp_path):
     trace, run = tmp_path / f"run.{suffix}", tmp_path / "run.jsonl"
     options = "--set", "bug=silent", "--property", "recovers", "--out", trace, "--out", run
@@ -38,6 +38,7 @@ def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp
     assert "the cluster recovers" in command.out
 
 
+@pytest.mark.release
 def test_a_finding_has_the_final_views_and_the_steps_that_repeat():
     trace = hunt(bug="silent", properties=("recovers",)).traces["recovers"]
     assert [dict(view)["version"] for _, view in trace.recovery.views] == ["1", "0", "0"]
@@ -46,7 +47,7 @@ def test_a_finding_has_the_final_views_and_the_steps_that_repeat():
         Simulation.from_trace(trace, Store.__protocol__()).assert_holds()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "options",
     [{}, {"network": "fifo"}, {"network": "set"}, {"timing": "synchronous"}, {"partitions": 1},
@@ -68,13 +69,14 @@ def test_a_panic_in_the_phase_is_a_finding():
     assert "n1 panics during recovery" in report.traces["recovers"].reason
 
 
+@pytest.mark.release
 def test_an_adapter_can_add_a_goal():
     recovery = Recovery(periodic="resend", goal=lambda views: views[0].version < 2, rounds=3)
     trace = hunt(declaring(recovery=recovery)).traces["recovers"]
     assert (trace.length, trace.recovery.rounds) == (2, 3) and "goal" in trace.recovery.stage
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_a_core_must_be_a_quorum_of_the_declared_voters():
     timers = {"periodic": "resend", "election": "resend", "rounds": 5}
     trace = hunt(declaring(recovery=Recovery(**timers)), walks=40).traces["recovers"]
@@ -83,6 +85,7 @@ def test_a_core_must_be_a_quorum_of_the_declared_voters():
     assert hunt(declaring(recovery=fixed), walks=40).verdict == "undetermined"
 
 
+@pytest.mark.release
 def test_only_a_hunt_has_the_phase():
     assert "recovers" not in check(Store.model(), all_properties=True).verdicts
     with pytest.raises(UnsoundError, match="only --search hunt"):
@@ -105,6 +108,7 @@ def test_a_wrong_declaration_is_an_error(members, error):
         hunt(declaring(**members))
 
 
+@pytest.mark.release
 def test_a_report_names_a_property_that_was_never_evaluated(monkeypatch):
     # Without requests, further walks would wait in vain for an answered operation.
     monkeypatch.setattr("splitbrain.checks.hunt_runner.hunting.MAX_FURTHER_WALKS", 1)
@@ -120,6 +124,7 @@ def test_a_report_names_a_property_that_was_never_evaluated(monkeypatch):
     assert any("A read sees a write" in note for note in hunt(requests=0).report.notes)
 
 
+@pytest.mark.release
 def test_a_hunt_keeps_the_budgets_that_are_set_and_names_the_others():
     diskless = declaring(environment=Environment(budget=Budget(crashes=0, requests=1)))
     report = hunt(diskless, walks=1).report
@@ -146,6 +151,7 @@ def test_an_event_knows_the_least_bound_that_allows_it():
             run.timeout("n1", name)
 
 
+@pytest.mark.release
 def test_every_worker_runs_recovery_phases(monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)

@@ -44,7 +44,7 @@ class Pinger(Implementation):
         return LeaderView(id=self.id, term=self.term)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("script", "start", "end"),
     [
@@ -99,6 +99,7 @@ def test_only_allowed_faults_are_listed_as_never_reached(
     assert "put(x)" in report.missing
 
 
+@pytest.mark.release
 def test_the_counts_of_repeating_steps_name_their_period() -> None:
     report = check(Store.model(bug="silent"), search="hunt", walks=15, properties=("recovers",))
     _, period, first, *_ = recovery_lines(story(report.traces["recovers"]))
@@ -114,6 +115,7 @@ def test_a_panic_in_a_recovery_phase_has_its_round() -> None:
         assert final_table(told).title == "State at the panic"
 
 
+@pytest.mark.release
 def test_the_help_says_that_a_named_property_does_not_exclude_panics(command: Command) -> None:
     assert command("check", "--help") == 0
     assert "also check no_panic" in " ".join(command.out.split())

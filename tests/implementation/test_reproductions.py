@@ -29,7 +29,7 @@ def test_pysyncobj(tmp_path):
     assert_bugs(run([sys.executable, late_reply, "control"], tmp_path), 0)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_etcd_raft():
     folder = EXAMPLES / "etcd_raft/store"
     require(["go", "mod", "download"], folder)
@@ -37,14 +37,14 @@ def test_etcd_raft():
     assert_bugs(run(["go", "test", "-vet=off", "-run=PreVote|RetriedRead"], folder), 0)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_hashicorp_raft_at_a_restart():
     folder = EXAMPLES / "hashicorp_raft"
     require(["go", "mod", "download"], folder)
     assert_bugs(run(["go", "test", "./findings", "-run=Restore|Monotonic"], folder), 2)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_raft_rs(tmp_path):
     folder = copy_example("raft_rs", tmp_path)
     require(["cargo", "fetch"], folder)

@@ -158,14 +158,14 @@ def by_build_time(kinds):
 each_starter = pytest.mark.parametrize("kind", ["rust", "go", "java"])
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["python"])
 def test_a_hunt_finds_the_stale_read_of_the_python_project(starter):
     found = starter.check("--search hunt --walks 100 --time-limit 3600 --property linearizable")
     assert found["exit_code"] == 12, found
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @by_build_time(DRIVERS)
 def test_a_hunt_finds_the_planted_bug_and_its_run_fails_until_the_fix(starter, monkeypatch):
     found = starter.check(f"{HUNT} --property election_safety --out run.jsonl")
@@ -203,7 +203,7 @@ ECHO_EDITS = {
 }
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @by_build_time(["rust", "tokio", "go", "go-threads"])
 def test_random_plans_take_the_same_steps_in_the_harness_and_in_python(kind, starter):
     adapter = starter.folder / "adapter.py"
@@ -221,7 +221,7 @@ def test_random_plans_take_the_same_steps_in_the_harness_and_in_python(kind, sta
         assert any(event.name == "put" and event.result for walk in walks for event in walk.history)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["go", "tokio"])
 def test_the_generated_test_and_workflow_fail_until_the_fix(starter):
     workflow = yaml.safe_load((starter.folder / ".github/workflows/my-hunt.yml").read_text())
@@ -239,7 +239,7 @@ def test_the_generated_test_and_workflow_fail_until_the_fix(starter):
         assert result.returncode == 0, result.stdout + result.stderr
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @each_starter
 def test_a_panic_has_its_location_and_replays(starter):
     options = "--crashes 0 --restarts 0 --duplicates 1 --out panic.jsonl"
@@ -258,7 +258,7 @@ def test_a_panic_has_its_location_and_replays(starter):
     assert starter.driver(file).returncode == 0
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["tokio"])
 @pytest.mark.parametrize("spawn", ["spawn(async {", "task::spawn_blocking(|| {"])
 def test_a_panic_in_a_task_is_a_finding(starter, spawn):
@@ -269,7 +269,7 @@ def test_a_panic_in_a_task_is_a_finding(starter, spawn):
     assert starter.driver("run.jsonl").returncode == 101
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["go", "go-threads"])
 def test_a_driver_writes_its_coverage_at_the_end_of_stdin(starter, tmp_path, monkeypatch):
     assert run(["go", "build", "-cover", "-o", "driver", "."], starter.folder).returncode == 0
@@ -280,7 +280,7 @@ def test_a_driver_writes_its_coverage_at_the_end_of_stdin(starter, tmp_path, mon
     assert re.search(r"\sstart\s+100.0%", report)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize(("kind", "version"), [("go", "1.21"), ("go-threads", "1.26")])
 def test_a_refreshed_harness_builds_under_an_older_go_mod(kind, version, tmp_path):
     """`new --refresh` keeps go.mod, whose version also limits the syntax of the harness."""
@@ -291,7 +291,7 @@ def test_a_refreshed_harness_builds_under_an_older_go_mod(kind, version, tmp_pat
     assert result.returncode == 0, result.stderr
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @each_starter
 def test_one_process_serves_different_clusters(starter):
     inputs = [{"type": "start"}, {"type": "timeout", "name": "campaign"}]
@@ -321,7 +321,7 @@ def store_runs(starter):
     return runs, found["walks"]
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @each_starter
 def test_the_store_is_stuck_and_reads_stale_data_until_it_is_fixed(starter, monkeypatch):
     runs, walks = store_runs(starter)
@@ -346,7 +346,7 @@ def test_the_store_is_stuck_and_reads_stale_data_until_it_is_fixed(starter, monk
     assert stepwise["tallies"]["recovered"] == walks + 30
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @each_starter
 def test_other_messages_alone_do_not_make_a_stuck_run_pass(starter):
     stuck = store_runs(starter)[0]["recovers"]
@@ -354,7 +354,7 @@ def test_other_messages_alone_do_not_make_a_stuck_run_pass(starter):
     assert "recovers is violated" in starter.driver(stuck).stderr
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @each_starter
 def test_the_key_supports_an_exhaustive_search(starter):
     assert starter.check(RESTART)["properties"][0]["trace_length"] == 8
@@ -362,7 +362,7 @@ def test_the_key_supports_an_exhaustive_search(starter):
     assert starter.check(f"{RESTART} --duplicates 1")["exit_code"] == 0
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @each_starter
 @pytest.mark.parametrize(
     ("change", "steps", "problem"),
@@ -384,7 +384,7 @@ def test_replay_refuses_a_run_that_it_cannot_judge(starter, change, steps, probl
     assert problem in result.stderr
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @each_starter
 def test_an_unknown_event_is_not_blamed_on_the_library(starter):
     inputs = [{"type": "start"}, {"type": "timeout", "name": "nap"}]
@@ -394,7 +394,7 @@ def test_an_unknown_event_is_not_blamed_on_the_library(starter):
     assert "unknown event nap" in result.stderr
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["go"])
 def test_a_crash_between_a_send_and_a_flush(starter):
     """The manual's recipe. The node's fields are the dirty copy, and `Disk` is the durable one."""

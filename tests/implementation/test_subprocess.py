@@ -42,6 +42,7 @@ def adapter(tmp_path, monkeypatch):
     assert_ended(tmp_path / "pids")
 
 
+@pytest.mark.release
 def test_verdicts(adapter, command):
     faults = "--crashes", 1, "--restarts", 1
     assert command("check", adapter, *faults) == 0
@@ -59,18 +60,18 @@ def test_an_unsound_key_is_an_error(adapter, command, fault, message):
     assert message in command.err
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("fault", "message"),
     [
-        ("exit", "exited with code 1 stderr: out of luck"),
+        pytest.param("exit", "exited with code 1 stderr: out of luck", marks=pytest.mark.ci),
         ("kill", "was killed by signal 9"),
         ("text", "not one line of JSON (Expecting value) reply: elected!"),
         ("twice", "not one line of JSON (Extra data)"),
         ('{"view": "omit"}', "lacks `view`"),
-        ('{"key": 1}', "`key` is not a string"),
+        pytest.param('{"key": 1}', "`key` is not a string", marks=pytest.mark.ci),
         ('{"send": []}', 'unknown key `send` (did you mean "sends"?)'),
-        ('{"enabled": ["run"]}', "`enabled` has 'run'"),
+        pytest.param('{"enabled": ["run"]}', "`enabled` has 'run'", marks=pytest.mark.ci),
         ('{"view": {"lead": true}}', "unexpected keyword argument 'lead'"),
         ('{"sends": [{"to": "n7", "message": 1}]}', "'n7' is not one of n1, n2, n3"),
     ],
@@ -82,6 +83,7 @@ def test_a_failure_names_the_inputs(adapter, command, fault, message):
     assert "inputs of n1: 1. start 2. stand 3. yes from n2" in printed
 
 
+@pytest.mark.release
 def test_a_hang_is_an_error(adapter, command, monkeypatch):
     # The deadline passes once the driver hangs, however slow the machine is.
     hung = adapter.with_name("pids.hung")
@@ -99,7 +101,7 @@ def test_a_missing_program_is_an_error(tmp_path, command):
     assert f"./absent cannot be started in {tmp_path}" in command.err
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
 def test_no_process_outlives_the_checker(adapter, number):
     main = "from splitbrain.cli.main import main; main()"

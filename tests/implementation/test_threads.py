@@ -72,6 +72,7 @@ def last_line(file):
     return json.loads(file.read_text().splitlines()[-1])
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("lapse", ["fall", "panic", "answer"])
 def test_a_finding_that_does_not_repeat_has_its_own_exit_code(hunt, command, lapse):
     assert hunt("--json", lapse=lapse) == 14
@@ -79,12 +80,13 @@ def test_a_finding_that_does_not_repeat_has_its_own_exit_code(hunt, command, lap
     assert (report["walks"], report["tallies"]) == (12, {"unrepeated_findings": 1})
 
 
+@pytest.mark.release
 def test_a_hunt_continues_to_a_finding_that_repeats(hunt, command):
     assert hunt(lapse="fall", bug="fall") == 12
     assert "1 finding did not repeat on fresh nodes" in command.out
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("lapse", "period", "least"), [("fall", 10, FRESH_NODE_TRIES + 1), ("answer", 10**9, 1)]
 )
@@ -101,6 +103,7 @@ def test_a_worker_keeps_testing_after_findings_that_do_not_repeat(
     assert json.loads(command.out)["tallies"]["unrepeated_findings"] >= least
 
 
+@pytest.mark.release
 def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
@@ -111,8 +114,8 @@ def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, mon
     assert " receives " in example
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("fault", ["fall", "panic"])
+@pytest.mark.release
+@pytest.mark.parametrize("fault", [pytest.param("fall", marks=pytest.mark.ci), "panic"])
 def test_a_divergence_does_not_shorten_a_finding(hunt, tmp_path, monkeypatch, fault):
     confirm = RealCode.confirm
 
@@ -128,19 +131,25 @@ def test_a_divergence_does_not_shorten_a_finding(hunt, tmp_path, monkeypatch, fa
     assert last_line(tmp_path / "run.jsonl")["step"] == 6
 
 
+@pytest.mark.release
 def test_a_repetition_that_diverges_is_tried_again(hunt, command):
     assert hunt(bug="panic", lapse="send", launch=2) == 12
     assert "did not repeat" not in command.out
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("faults", "code", "text"),
     [
-        ({"lapse": "answer"}, 14, "1 finding did not repeat"),
-        ({"lapse": "panic"}, 14, "1 finding did not repeat"),
+        pytest.param({"lapse": "answer"}, 14, "1 finding did not repeat", marks=pytest.mark.ci),
+        pytest.param({"lapse": "panic"}, 14, "1 finding did not repeat", marks=pytest.mark.ci),
         ({"bug": "panic"}, 13, "panics during recovery"),
-        ({"bug": "panic", "lapse": "answer", "launch": 2}, 13, "panics during recovery"),
+        pytest.param(
+            {"bug": "panic", "lapse": "answer", "launch": 2},
+            13,
+            "panics during recovery",
+            marks=pytest.mark.ci,
+        ),
         ({"bug": "answer"}, 75, "in a recovery phase"),
     ],
 )
@@ -162,6 +171,7 @@ def test_other_searches_refuse_a_divergence(adapter, command, search):
     assert "deterministic" in command.out + command.err
 
 
+@pytest.mark.release
 def test_a_panic_that_ends_the_driver_is_one_finding_that_replays(adapter, hunt, command, tmp_path):
     out = f"--out={tmp_path}/run.trace", f"--out={tmp_path}/run.jsonl"
     assert hunt("--continue", *out, bug="panic") == 12
@@ -200,7 +210,7 @@ def starter(tmp_path, monkeypatch):
     return folder
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("planted", "failure"),
     [("s.votes++", "election_safety is violated"), ('panic("a vote")', "panic: a vote")],
@@ -219,7 +229,7 @@ def test_an_exported_run_fails_as_a_go_test_until_the_fix(starter, command, plan
     assert run(["go", "test", "-vet=off"], starter).returncode == 0
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.parametrize("planted", ["for {}", "s.mutex.Lock()"])
 def test_a_goroutine_that_never_blocks_is_named_and_ended(starter, command, monkeypatch, planted):
     edit(starter, "s.votes++", planted)
@@ -241,7 +251,7 @@ def test_a_goroutine_that_never_blocks_is_named_and_ended(starter, command, monk
     assert len(stuck) == 1 and not psutil.pid_exists(stuck[0])
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_the_go_test_refuses_runs_that_it_cannot_judge(starter):
     assert "there is no run" in run(["go", "test", "-vet=off"], starter).stdout
     header = '{"format": "splitbrain-run", "version": 1, "property": "agreement"}\n'
@@ -274,7 +284,7 @@ def test_no_overlay_remains_without_a_working_toolchain(go, tmp_path, monkeypatc
     assert not (tmp_path / "overlay/overlay.json").exists()
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_the_overlay_makes_select_and_small_maps_repeatable(starter, monkeypatch):
     chance = """ready := make(chan int); close(ready); term := 0
         for range 20 { select { case <-ready: term *= 2; case <-ready: term = 2*term + 1 } }
@@ -310,6 +320,7 @@ def build_as_declared(folder):
     return result.stdout
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "overlay_exit_code", "has_overlay"),
     [("go1.27.1", 0, True), ("go1.27.1", 1, False), ("go1.28.0", 0, False)],
@@ -337,7 +348,7 @@ def test_hashicorp_raft_is_built_with_the_overlay_or_a_warning(
     assert ("will not repeat" in output) != has_overlay
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_a_hunt_in_hashicorp_raft_repeats(hashicorp, command):
     require([sys.executable, STARTER / "overlay.py"], hashicorp)
     build_as_declared(hashicorp)
@@ -351,7 +362,7 @@ def test_a_hunt_in_hashicorp_raft_repeats(hashicorp, command):
     assert hunt() == hunt()
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
     build_as_declared(hashicorp)
     options = "--walks=30", "--set=changes=0", "--set=trailing=10240", "--json"
@@ -361,7 +372,7 @@ def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
     assert tallies["answered"] > 30 and tallies["recovered"] > 15
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_a_hunt_finds_a_forgotten_vote_in_hashicorp_raft(hashicorp, command, monkeypatch):
     monkeypatch.setattr("splitbrain.search.hunt.findings.EXTRA_WALKS", 0)
     build_as_declared(hashicorp)

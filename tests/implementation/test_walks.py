@@ -131,6 +131,7 @@ class Failing(Forgetful):
         assert self.voted in (None, self.id, "n1", "n2")
 
 
+@pytest.mark.release
 def test_a_hunt_continues_after_a_finding_and_groups_exceptions():
     @invariant()
     def undecided(views):
@@ -146,6 +147,7 @@ def test_a_hunt_continues_after_a_finding_and_groups_exceptions():
     assert report.report.exit_code == 12
 
 
+@pytest.mark.release
 def test_a_hunt_raises_only_bounds_and_budgets_that_are_not_given():
     def scope(model, **options):
         plan = check(model, walks=1, **options).report.plan
@@ -169,6 +171,7 @@ def test_a_mistake_of_the_adapter_is_not_a_panic():
     assert check(Astray.model(), search="random").report.exit_code == 75
 
 
+@pytest.mark.release
 def test_event_loops_are_not_read_and_are_closed(caplog):
     loops = []
     # The latest node of each id stays alive, and keeps one loop for each of its starts.
@@ -198,6 +201,7 @@ def test_event_loops_are_not_read_and_are_closed(caplog):
     assert "destroyed" not in caplog.text
 
 
+@pytest.mark.release
 def test_an_export_has_crashes_and_pickles_messages_that_json_cannot_hold(tmp_path):
     class Tagged(Forgetful):
         def __init__(self, id, peers, disk, send):

@@ -84,6 +84,7 @@ def examine(expression):
     return prop
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("place", PLACES)
 def test_a_condition_with_a_fixed_truth_is_refused(place):
     for fixed in FIXED:

@@ -109,7 +109,7 @@ def steps_of_walks(system, random):
         yield from pairwise(run)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("model", entry_points(group="splitbrain.models"), ids=lambda m: m.name)
 def test_shipped_declarations_skip_only_steps_without_effect(model):
     protocol = model.load()()
@@ -157,6 +157,7 @@ def test_every_limit_that_cuts_a_run_short_is_named(engine):
     assert check(free(nodes=1, most=99), engine=engine).limits_reached == ("tick",)
 
 
+@pytest.mark.release
 def test_the_reports_name_limits_also_with_cached_tables(command, monkeypatch, tmp_path):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     for _ in range(2):

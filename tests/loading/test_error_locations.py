@@ -103,7 +103,6 @@ MISTAKES = [
 ]
 
 
-@pytest.mark.release(ci=12)
 @pytest.mark.parametrize(("header", "body", "message"), MISTAKES, ids=[row[2] for row in MISTAKES])
 def test_a_mistake_is_reported_with_its_line(header, body, message, command, tmp_path):
     text = PRELUDE + "\n    ".join([header, *body.splitlines()])

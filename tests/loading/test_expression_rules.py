@@ -86,6 +86,7 @@ def value_of(expression):
     return invariant_of(expression, "invariant", Model).function(NODES)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("text", ["'LEADER'", "'leader'", "'boss'", "'lead'.upper() + 'ER'"])
 @pytest.mark.parametrize(
     "form",

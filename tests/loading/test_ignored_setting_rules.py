@@ -94,6 +94,7 @@ def test_an_unused_setting_is_refused(model, body, outside):
         sb.check(model(body, outside))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "body",
     [
@@ -114,6 +115,7 @@ def test_a_value_that_no_fault_model_has_only_gets_a_warning(model, body, capsys
     assert "Environment(" not in remark
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "other",
     [
@@ -127,6 +129,7 @@ def test_a_namesake_does_not_hide_a_setting(model, other, capsys):
     assert "Own.crash_mode does not set the fault model" in capsys.readouterr().err
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("body", "wanted"),
     [
@@ -182,6 +185,7 @@ def test_the_class_body_and_an_imported_helper_can_read_an_attribute(model, monk
     assert not [*ignored_settings(type(own))]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("body", "world"),
     [
@@ -199,6 +203,7 @@ def test_a_check_that_may_be_as_intended_runs_with_a_warning(model, capsys, body
     assert re.match(r"warning: .* does not set the fault model", capsys.readouterr().err)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "body",
     ["MAX_CRASHES = 1", "fifo = True", "message_loss = 0.1", "num_nodes: int = 5", "peers = None"],
@@ -211,6 +216,7 @@ def test_any_attribute_that_nothing_reads_is_named_once(model, capsys, body):
     assert capsys.readouterr().err.count(f"Own.{name} has no effect") == 1
 
 
+@pytest.mark.ci
 def test_a_test_that_passes_shows_the_remark(model):
     fine = "@invariant()\ndef fine(nodes): return all(node.requests < 2 for node in nodes)"
     with warnings.catch_warnings(action="ignore"):
@@ -241,6 +247,7 @@ class Store(sb.Implementation):
         pass
 
 
+@pytest.mark.ci
 def test_the_declarations_of_an_adapter_are_not_named():
     assert [each.name for each in ignored_settings(type(Store.model()))] == ["message_loss"]
 
@@ -268,6 +275,7 @@ def test_an_environment_that_world_hides_is_named(
     assert ("world() does not read it" in capsys.readouterr().err) == is_hidden
 
 
+@pytest.mark.ci
 def test_a_helper_of_world_can_read_the_environment(model, capsys):
     helper = "def ordered(model): return evolve(model.environment, network='fifo')"
     sb.Simulation(model(f"{LOSSY}\ndef world(self): return ordered(self)", helper))
@@ -279,6 +287,7 @@ def test_an_environment_cannot_replace_the_method_world(model):
         model("world = Environment()")
 
 
+@pytest.mark.ci
 def test_check_and_lint_object_but_a_stored_trace_replays(model, file, command):
     trace = str(file.with_suffix(".trace"))
     model("")
@@ -307,6 +316,7 @@ def test_the_environment_of_a_late_mixin_is_named(capsys):
     assert "list Faulty first" in capsys.readouterr().err
 
 
+@pytest.mark.ci
 def test_the_checker_reads_the_spread_of_epochs():
     @attrs.frozen
     class Shifted(Counting):

@@ -16,6 +16,7 @@ from tests.support.idle_worker import refusal_of
 from tests.support.places import ROOT
 from tests.support.placing import PLACES, Placer
 from tests.support.quorums import build_pings
+from tests.tiers.markers import marked
 
 STARTERS = ("go", "go_threads", "java", "python", "rust", "tokio")
 ADAPTERS = [
@@ -41,6 +42,7 @@ def patched(tmp_path, monkeypatch):
     Placer.unload()
 
 
+@pytest.mark.ci
 def test_a_patched_model_has_the_same_finding_with_two_workers(patched, monkeypatch, capsys):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     walk = hunting.Hunter.walk
@@ -58,6 +60,7 @@ def test_a_patched_model_has_the_same_finding_with_two_workers(patched, monkeypa
     assert capsys.readouterr().err == f"warning: the hunt has no workers: {OTHER_MODEL}\n"
 
 
+@pytest.mark.ci
 def test_the_hunt_beside_a_search_gets_no_walks_of_another_model(patched):
     plan = check(patched).report.plan
     with ExitStack() as stack:
@@ -66,14 +69,15 @@ def test_the_hunt_beside_a_search_gets_no_walks_of_another_model(patched):
         assert helpers.summary(0, Watchdog()) is None
 
 
+@pytest.mark.ci
 def test_a_model_that_cannot_be_compared_is_not_sent(tmp_path):
     model = build_pings(tmp_path, "settings = Locked()", "class Locked(dict):\n    items = None")
     with pytest.raises(TransferError, match="cannot be compared"):
         refusal_of(model)
 
 
-@pytest.mark.release(ci=2, cases=7)
-@pytest.mark.parametrize("place", PLACES)
+@pytest.mark.release
+@pytest.mark.parametrize("place", marked(PLACES, ci=["file", "namespace"]))
 def test_a_process_takes_a_model_from_any_place(tmp_path, monkeypatch, place):
     try:
         assert Placer(place, tmp_path, monkeypatch).run(lambda cls: refusal_of(cls())) == ""
@@ -95,8 +99,8 @@ def is_quorum(self, count):
     assert refusal_of(model) == ""
 
 
-@pytest.mark.release(ci=1, cases=13)
-@pytest.mark.parametrize("file", ADAPTERS)
+@pytest.mark.release
+@pytest.mark.parametrize("file", marked(ADAPTERS, ci=["server.py"]))
 def test_every_example_adapter_keeps_its_workers(file):
     if "syncobj" in file:
         pytest.importorskip("pysyncobj")

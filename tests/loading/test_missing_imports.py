@@ -29,6 +29,7 @@ def test_a_program_can_still_probe_for_a_name_of_attrs():
     assert not hasattr(splitbrain, "frozen")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", [*splitbrain.__all__, "Contenders"])
 def test_lazy_and_unlisted_exports_are_known(name):
     error = NameError(f"name {name!r} is not defined", name=name)

@@ -136,14 +136,14 @@ GUARDS = {
 }  # fmt: skip
 
 
-@pytest.mark.release(readme=32, ci=40)
+@pytest.mark.ci
 @pytest.mark.parametrize("guard", GUARDS)
 def test_a_guard_has_one_result_in_every_place(placer, guard):
     examine, expected, *edits = GUARDS[guard]
     assert placer.run(examine, *edits) == expected
 
 
-@pytest.mark.release(readme=7, ci=10)
+@pytest.mark.ci
 @pytest.mark.parametrize("old", [IS_LOW, ALL_LOW, "not s.term"])
 def test_a_checkpoint_notices_an_edit(placer, old):
     def change_after_edit(model):

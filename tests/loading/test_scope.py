@@ -94,6 +94,7 @@ def test_an_option_without_effect_is_refused(
     assert message in command.err and command.out == ""
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("args", "message"),
     [
@@ -132,6 +133,7 @@ def test_distinct_repeated_options_and_zero_budgets_are_valid(
     assert command("check", ring, *args) == 0
 
 
+@pytest.mark.release
 def test_unreached_faults_are_reported(command: Command, tmp_path: Path) -> None:
     """A single process cannot be cut off from another; it can crash and stand still."""
     found = write_model(tmp_path)
@@ -141,6 +143,7 @@ def test_unreached_faults_are_reported(command: Command, tmp_path: Path) -> None
     assert command.json("check", found, *args)["coverage"]["cut"] == 0
 
 
+@pytest.mark.release
 def test_a_declared_fault_without_effect_is_reported(command: Command, tmp_path: Path) -> None:
     file = Path(write_model(tmp_path).partition(":")[0])
     budget = "environment = Environment(budget=Budget(requests=2))"

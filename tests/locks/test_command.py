@@ -67,6 +67,7 @@ def test_the_starter_releases_atomically_and_passes(command):
     assert "holds. No bug for 3 contenders over 26 s" in command.out
 
 
+@pytest.mark.release
 def test_main_imports_a_module_beside_it_and_has_a_state_graph(command):
     Path("beside_the_lock.py").write_text("SECONDS = 2")
     Path("job.py").write_text(EXAMPLE.replace("(2)", "(__import__('beside_the_lock').SECONDS)"))
@@ -74,14 +75,14 @@ def test_main_imports_a_module_beside_it_and_has_a_state_graph(command):
     assert command("graph", "job.py", *SMALLEST, "--out", "graph.dot") == 0
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_the_test_of_the_starter_passes(command, monkeypatch):
     assert command("new", "my_lock", "--adapter", "lock") == 0
     monkeypatch.syspath_prepend(".")
     runpy.run_path("test_my_lock.py")["test_each_fault"]()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("method", "code"), [("write", 12), ("write_fenced", 0)])
 def test_only_a_fencing_token_protects_the_resource(command, method, code):
     text = (ROOT / "examples/fenced_job.py").read_text()
@@ -89,8 +90,10 @@ def test_only_a_fencing_token_protects_the_resource(command, method, code):
     assert command("check", "job.py", "--pauses=1", "--nodes=2", *SMALLEST) == code
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("module", ["greenlet", "fakeredis", "lupa"])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "module", [pytest.param("greenlet", marks=pytest.mark.ci), "fakeredis", "lupa"]
+)
 def test_a_missing_extra_is_named(module):
     script = f"import runpy, sys; sys.modules[{module!r}] = None; from splitbrain import *;"
     script += "runpy.run_module('splitbrain', run_name='__main__')"

@@ -11,7 +11,7 @@ from tests.locks.support import Lease, program, violations
 LEASE = 10
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 @pytest.mark.parametrize(("operation", "is_bug"), [("put", True), ("renew", False)])
 def test_a_delay_ends_just_after_an_expiry_that_no_store_shows(fault, operation, is_bug):
@@ -29,7 +29,7 @@ def test_a_delay_ends_just_after_an_expiry_that_no_store_shows(fault, operation,
     assert ("exclusive" in violations(model)) == is_bug
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("lease", "attempts"), [(10.001, 1), (10.1, 1), (10, 5)])
 @pytest.mark.parametrize(("operation", "is_bug"), [("put", True), ("renew", False)])
 def test_an_expiry_is_not_rounded_to_a_second_or_a_poll(lease, attempts, operation, is_bug):
@@ -76,8 +76,8 @@ def clear_between_waits(db):
     time.sleep(1.7)
 
 
-@pytest.mark.release(ci=1, cases=4)
-@pytest.mark.parametrize("attempts", [2, 7])
+@pytest.mark.release
+@pytest.mark.parametrize("attempts", [2, pytest.param(7, marks=pytest.mark.soak)])
 @pytest.mark.parametrize(
     ("retry", "work"), [(clear_and_wait, 4.2), (wait_and_clear, 1.2), (clear_between_waits, 2.9)]
 )
@@ -117,7 +117,7 @@ def test_a_delay_ends_just_before_an_expiry_that_no_store_shows():
     assert "in the last second" in violations(program(main, slow_calls=1))["no_error"]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("retry", [clear_between_waits, clear_and_wait, wait_and_clear])
 def test_a_delay_ends_just_before_an_expiry_if_a_takeover_needs_a_retry(retry):
     def main(node):
@@ -140,6 +140,7 @@ def test_a_delay_ends_just_before_an_expiry_if_a_takeover_needs_a_retry(retry):
     assert "about to expire" in violations(model)["no_error"]
 
 
+@pytest.mark.release
 def test_a_short_pause_does_not_excuse_a_long_overlap_of_two_threads():
     def main(node):
         db = node.db()

@@ -96,7 +96,7 @@ def trusts_its_name(node, is_fixed):
     work(node)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("main", "fault", "violated"),
     [
@@ -119,7 +119,7 @@ def test_a_bug_needs_its_fault_and_its_fix_holds(main, fault, violated):
     assert violations(program(lambda node: main(node, True), seconds=10, **fault)) == {}
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("is_fixed", [False, True])
 @pytest.mark.usefixtures("short_trials")
 def test_a_cancellation_during_the_acquisition_orphans_a_lock(is_fixed):
@@ -152,6 +152,7 @@ def test_a_blocked_waiter_is_woken_unless_the_holder_crashes():
     assert list(violations(model, crashes=1)) == ["taken_over"]
 
 
+@pytest.mark.release
 def test_the_table_separates_limits_from_bugs():
     def main(node):
         db = node.db()
@@ -208,6 +209,7 @@ def test_a_row_that_runs_out_of_work_does_not_hold(monkeypatch):
     assert (table.verdict, table.exit_code) == ("undetermined", 20)
 
 
+@pytest.mark.release
 def test_nothing_holds_unless_each_contender_can_hold():
     model = program(lambda node: node.name == "n1" and correct(node))
     assert set(check(model).verdicts.values()) == {"vacuous"}

@@ -44,7 +44,7 @@ def test_a_table_raises_the_bounds_that_a_program_needs(monkeypatch):
     assert table.notes[1].startswith("late_starts was raised to 2")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("is_periodic", [False, True])
 def test_a_blind_delete_needs_two_late_starts_which_the_default_gets(is_periodic):
     def main(node):
@@ -61,7 +61,7 @@ def test_a_blind_delete_needs_two_late_starts_which_the_default_gets(is_periodic
     assert check(model, properties=["exclusive"]).verdict == "violated"
 
 
-@pytest.mark.release(ci=5)
+@pytest.mark.release
 @pytest.mark.parametrize("delay", [0, 1])
 @pytest.mark.parametrize("exits", [False, True])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, False), (True, True)])
@@ -85,7 +85,7 @@ def test_two_contenders_show_that_a_loser_releases_the_lock(is_blind, violated, 
     assert NO_THIRD in notes(model)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, []), (True, ["exclusive"])])
 def test_two_contenders_show_a_late_release(is_blind, violated, fault):
@@ -127,7 +127,7 @@ async def async_work(node):
         await asyncio.sleep(2)
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("start_work", "violated"),
     [
@@ -158,6 +158,7 @@ def test_two_threads_are_two_holders():
     assert "n1 and another thread or task of n1" in violations(program(main))["exclusive"]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("rounds", "violated"), [(FOREVER, []), (1, ["taken_over"])])
 @pytest.mark.usefixtures("short_trials")
 def test_a_leader_may_work_rarely_but_not_stop_for_good(rounds, violated):
@@ -174,7 +175,7 @@ def test_a_leader_may_work_rarely_but_not_stop_for_good(rounds, violated):
     assert list(violations(program(main))) == violated
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(("lease", "violated"), [(3, []), (FOREVER, ["taken_over"])])
 @pytest.mark.parametrize("waits", [False, True])
 @pytest.mark.usefixtures("short_trials")
@@ -221,6 +222,7 @@ def test_a_lock_that_loses_its_expiry_must_be_declared(kept, is_declared, violat
     assert any("runs_once = True" in note for note in notes(model)) == bool(violated)
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("short_trials")
 def test_other_calls_after_a_migration_are_no_attempts():
     def main(node):
@@ -267,7 +269,7 @@ def test_the_first_call_of_a_late_contender_meets_the_expiry():
     assert list(violations(program(main, {"db": Redis()}, late_starts=1))) == ["exclusive"]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("attempts", "error"), [(1, TimeoutError), (30, ConnectionError)])
 @pytest.mark.usefixtures("short_trials")
 def test_working_without_a_lock_in_an_outage_is_no_limit(attempts, error):
@@ -287,6 +289,7 @@ def test_working_without_a_lock_in_an_outage_is_no_limit(attempts, error):
     assert check(program(main, outages=1), properties=["exclusive"]).verdict == "violated"
 
 
+@pytest.mark.release
 def test_the_horizon_includes_a_timeout_of_many_leases():
     def main(node):
         for _ in range(60):
@@ -357,7 +360,7 @@ def test_the_search_of_a_long_lease_takes_no_more_steps(monkeypatch):
     assert long.program.step_count <= short.program.step_count
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "options",
     [
@@ -373,6 +376,7 @@ def test_skipping_polls_hides_no_overlap(options):
     assert bool(model.calibration.habits.polling_paths) == ("attempts" not in options)
 
 
+@pytest.mark.release
 def test_the_table_depends_on_counted_work_alone(monkeypatch):
     def bounds(total_work):
         monkeypatch.setattr(deepening, "TOTAL_WORK", total_work)

@@ -30,6 +30,7 @@ def result(main, name="taken_over", runs_once=None, **parameters):
     return only
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 def test_a_long_overlap_after_a_short_delay_is_a_violation(fault):
     def main(node):
@@ -42,7 +43,7 @@ def test_a_long_overlap_after_a_short_delay_is_a_violation(fault):
     assert result(main, "exclusive", **{fault: 1}).verdict == "violated"
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 def test_a_short_final_overlap_after_a_short_delay_is_tolerated(fault):
     def main(node):
@@ -76,6 +77,7 @@ def stuck_behind_a_stamp(node):
         node.stamp().put("today", DAY)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("main", [keeps_the_lock, never_releases, stuck_behind_a_stamp])
 def test_a_lock_that_stays_taken_needs_a_declaration(main):
     undeclared = result(main)
@@ -98,11 +100,13 @@ def stamped_job(stamp_seconds, final_lease=3):
     return main
 
 
+@pytest.mark.ci
 def test_a_branch_for_finished_work_shows_that_it_runs_once():
     assert result(stamped_job(FOREVER)).verdict == "holds"
     assert result(stamped_job(FOREVER), runs_once=False).verdict == "violated"
 
 
+@pytest.mark.ci
 def test_a_periodic_job_must_run_again_after_a_fault():
     assert result(stamped_job(DAY), crashes=1).verdict == "holds"
     assert result(stamped_job(DAY, final_lease=FOREVER)).verdict == "holds"
@@ -118,6 +122,7 @@ def backs_off(node, lease=3):
     node.db().release(node.name)
 
 
+@pytest.mark.ci
 def test_a_waiter_may_back_off_unless_there_is_a_deadline():
     model = program(backs_off, crashes=1, lease=3)
     report = check(model).report
@@ -126,8 +131,8 @@ def test_a_waiter_may_back_off_unless_there_is_a_deadline():
     assert result(backs_off, crashes=1, lease=3, takeover=10).verdict == "violated"
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("retries", [True, False])
+@pytest.mark.release
+@pytest.mark.parametrize("retries", [pytest.param(True, marks=pytest.mark.ci), False])
 def test_the_end_of_a_long_wait_is_not_a_stuck_lock(retries):
     def main(node):
         try:
@@ -178,6 +183,7 @@ def test_a_newcomer_follows_a_waiter_that_gives_up_only_after_a_fault(first_leas
     assert result(main, crashes=1, lease=3).verdict == verdict
 
 
+@pytest.mark.ci
 def test_a_last_sleep_does_not_hide_that_refusals_renew_an_orphan():
     def main(node):
         db = node.db()
@@ -199,6 +205,7 @@ def loser_serves(node, lease=3):
     threading.Event().wait()
 
 
+@pytest.mark.ci
 def test_a_waiter_that_has_given_up_needs_a_declaration(monkeypatch):
     keep_rows(monkeypatch, "clock skew")
     table = program(loser_serves).check_faults(**SMALLEST)
@@ -208,11 +215,13 @@ def test_a_waiter_that_has_given_up_needs_a_declaration(monkeypatch):
     assert result(loser_serves, takeover=6).verdict == "violated"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("main", [backs_off, loser_serves])
 def test_an_orphaned_lock_is_a_bug_whatever_the_waiters_do(main):
     assert result(lambda node: main(node, FOREVER), crashes=1, lease=3).verdict == "violated"
 
 
+@pytest.mark.ci
 def test_a_late_takeover_needs_a_deadline():
     def main(node):
         while not node.db().take(node.name, 20):
@@ -252,6 +261,7 @@ def test_a_table_refuses_a_property_without_a_column():
     assert check(model).verdicts["added"] == "violated"
 
 
+@pytest.mark.ci
 def test_a_misspelt_declaration_is_named():
     model = program(backs_off, lease=3)
     type(model).take_over = 10

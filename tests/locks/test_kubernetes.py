@@ -54,7 +54,7 @@ def test_a_list_is_refused(client):
         )
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_the_elector_survives_an_outage_unless_its_deadline_exceeds_the_lease(client):
     from kubernetes.leaderelection import electionconfig, leaderelection
     from kubernetes.leaderelection.resourcelock.leaselock import LeaseLock

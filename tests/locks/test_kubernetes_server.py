@@ -185,7 +185,7 @@ def real(tmp_path):
         yield send
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 def test_a_real_server_gives_the_same_replies_and_objects(real):
     for case in CASES:
         assert outcome(case, Simulated()) == outcome(case, real), case

@@ -108,6 +108,7 @@ def test_a_lock_is_recognised_without_running_anything(text, expected):
     assert is_lock_file(Path("job.py")) is expected
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "code",
     [
@@ -273,6 +274,7 @@ def assert_only_python_connects(connection_count, words="into main"):
     assert connection_count() > before
 
 
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
 def test_a_real_redis_is_not_reached():
     redis = pytest.importorskip("redis")
@@ -299,11 +301,11 @@ def postgres():
         yield server
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "call",
     [
-        "psycopg.connect(DSN)",
+        pytest.param("psycopg.connect(DSN)", marks=pytest.mark.ci),
         "psycopg.connect()",
         "psycopg.connect('service=shop')",
         "psycopg.pq.PGconn.connect(DSN.encode())",
@@ -339,6 +341,7 @@ def test_a_real_postgres_is_not_reached(call, postgres):
     assert_only_python_connects(session_count, words)
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("postgres")
 def test_top_level_code_may_import_clients_and_run_a_check():
     lock = LOCK.replace("Plain({})", "Postgres()").replace("Plain", "Postgres")

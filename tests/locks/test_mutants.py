@@ -11,6 +11,7 @@ import redis.asyncio
 from splitbrain.checks.grades import Grade
 from splitbrain.stores import Redis
 from tests.locks.support import SMALLEST, program
+from tests.tiers.markers import marked
 
 IF_OWNER = "if redis.call('get', 'job') == ARGV[1] then return redis.call({}) end"
 #: The property that each mutant violates.
@@ -97,9 +98,11 @@ def mutant(style, mutation):
     return program(asynchronous if style == "async" else blocking, {"db": Redis()}, nodes=3)
 
 
-@pytest.mark.release(ci=1, cases=7)
+@pytest.mark.release
 @pytest.mark.parametrize("mutation", MUTANTS)
-@pytest.mark.parametrize("style", ["blocking", "async", "try once"])
+@pytest.mark.parametrize(
+    "style", marked(["blocking", "async", "try once"], soak=["async", "try once"])
+)
 def test_each_harmful_mutant_is_reported(style, mutation):
     table = mutant(style, mutation).check_faults(**SMALLEST)
     if mutation == "none":

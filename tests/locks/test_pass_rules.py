@@ -103,6 +103,7 @@ def test_a_violation_is_a_bug_unless_its_fault_breaks_an_assumption(
     assert row.cells["exclusive"].parameters == dict.fromkeys(budgets, 1) | SMALLEST
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fault", ["pause", "slow call"])
 def test_a_tolerated_overlap_stays_a_limit_while_the_bounds_rise(table_with, fault):
     row = table_with(fault, Symptoms(overlap=BOTH), races=1).rows[fault]
@@ -110,6 +111,7 @@ def test_a_tolerated_overlap_stays_a_limit_while_the_bounds_rise(table_with, fau
     assert row.bounds["races"] == 1
 
 
+@pytest.mark.ci
 def test_a_limit_becomes_a_bug_at_higher_bounds(monkeypatch):
     def symptoms(state, timing):
         if not state.has_fault:
@@ -128,6 +130,7 @@ def test_an_unfinished_search_gives_neither_ok_nor_a_limit(table_with, monkeypat
     assert row.bounds == {}
 
 
+@pytest.mark.ci
 def test_a_row_claims_only_the_bounds_that_it_has_finished(table_with, monkeypatch):
     stop_searches(monkeypatch, "time", lambda model: model.races)
     assert table_with("crash", Symptoms(), races=1).rows["crash"].bounds == SMALLEST
@@ -139,6 +142,7 @@ def test_an_interruption_counts_although_every_cell_is_ok(table_with, monkeypatc
         table_with("crash", Symptoms(), races=1)
 
 
+@pytest.mark.ci
 def test_a_search_that_fails_is_an_error(table_with, monkeypatch):
     real_check = deepening.check
 
@@ -168,6 +172,7 @@ def test_each_property_is_vacuous_if_a_contender_holds_only_after_the_horizon():
     assert report.verdicts == dict.fromkeys(COLUMNS, "vacuous")
 
 
+@pytest.mark.ci
 def test_the_durations_follow_from_the_lease_unless_they_are_given():
     # The last new step is at 3 s. A takeover, a grace period or takeover, and a lease follow it.
     assert lock().calibration.timing == Timing(2000, 2000, 4000, 13_000)
@@ -213,6 +218,7 @@ def report_on(command, monkeypatch):
     return run
 
 
+@pytest.mark.ci
 def test_an_interrupted_table_does_not_hold(report_on):
     table = table_ending_in(Grade.HOLDS)
     assert report_on(table) == (0, "holds")

@@ -229,8 +229,10 @@ def test_the_loaders_of_kubernetes_lead_to_the_store(write, loader):
     assert results(main, {"k8s": Kubernetes()}) == {"default"}
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("package", ["kubernetes.aio", "kubernetes_asyncio"])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "package", [pytest.param("kubernetes.aio", marks=pytest.mark.ci), "kubernetes_asyncio"]
+)
 def test_an_async_loader_leads_to_the_store(package):
     client = pytest.importorskip(f"{package}.client")
     config = import_module(f"{package}.config")
@@ -246,12 +248,13 @@ def test_an_async_loader_leads_to_the_store(package):
     assert results(lambda node: asyncio.run(create(node.name)), stores) == {"n1", "n2"}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("backend", "outcomes"),
     [
         ("django.core.cache.backends.redis.RedisCache", {True, False}),
         ("django.core.cache.backends.locmem.LocMemCache", {True}),
-        pytest.param("django_redis.cache.RedisCache", {True, False}, marks=pytest.mark.release),
+        ("django_redis.cache.RedisCache", {True, False}),
     ],
 )
 def test_only_a_django_cache_on_redis_is_shared(write, backend, outcomes, port):
@@ -270,7 +273,7 @@ def test_only_a_django_cache_on_redis_is_shared(write, backend, outcomes, port):
     assert results(main, {"redis": Redis()}) == outcomes
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("library", "decorator"),
     [
@@ -298,6 +301,7 @@ def test_the_id_of_a_celery_app_repeats_for_one_contender():
     assert len(results(lambda node: celery.Celery().oid)) == 2
 
 
+@pytest.mark.release
 def test_a_lazy_global_is_not_evaluated(write):
     text = """
         from splitbrain import Contenders

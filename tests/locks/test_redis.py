@@ -13,6 +13,7 @@ import pytest
 from splitbrain.locks.stores.redis_protocol import COMMANDS, digest_of, encode
 from splitbrain.stores import Redis
 from tests.locks.support import program, run_alone, violations
+from tests.tiers.markers import marked
 
 #: The unit of all durations, in seconds. The real duration of the test is negligible against it.
 UNIT = 10_000
@@ -159,8 +160,8 @@ def server_path():
                 server.terminate()
 
 
-@pytest.mark.release(ci=6, cases=40)
-@pytest.mark.parametrize("seed", range(200))
+@pytest.mark.soak
+@pytest.mark.parametrize("seed", marked(range(200), ci=range(3), release=range(3, 40)))
 def test_random_commands_get_the_replies_of_a_real_server(seed, server_path):
     protocol = 2 + seed % 2
 

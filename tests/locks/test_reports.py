@@ -89,7 +89,7 @@ def test_a_missing_module_is_a_violation_in_an_earlier_trace():
     assert "my_lokc" in model.state_graph.states[state].error
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.filterwarnings("error")
 def test_finalisers_print_nothing(capsys, monkeypatch):
     monkeypatch.setattr(histories, "MAX_UNCOLLECTED", 10)
@@ -137,6 +137,7 @@ def works_once(node):
         node.db().release(node.name)
 
 
+@pytest.mark.release
 def test_a_verdict_counts_only_the_contenders_that_can_start_late(monkeypatch):
     assert "; up to 1 late start;" in scope_text(program(works_once, late_starts=2))
     keep_rows(monkeypatch)

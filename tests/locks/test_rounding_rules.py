@@ -41,7 +41,7 @@ def in_milliseconds(seconds):
     return int(seconds * 1000) / 1000
 
 
-@pytest.mark.release(readme=1, ci=4)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("rounded", "startup_seconds"), [(int, 0), (math.ceil, 0), (round, 0), (int, 0.3)]
 )

@@ -226,6 +226,7 @@ def test_an_endless_loop_is_an_error(body, monkeypatch):
     assert "endless loop" in refusal(main)
 
 
+@pytest.mark.release
 @pytest.mark.skipif(
     sys.platform == "win32", reason="not on this machine: a signal does not interrupt a lock"
 )
@@ -235,6 +236,7 @@ def test_blocking_on_a_real_lock_is_an_error(monkeypatch):
         assert "blocks on a real lock" in refusal(lambda node: real.acquire())
 
 
+@pytest.mark.release
 def test_an_enclosing_timer_continues_after_a_check():
     ticks = []
     with Timer("wall", ticks.append) as timer:

@@ -97,6 +97,7 @@ def work(node):
         time.sleep(5)
 
 
+@pytest.mark.ci
 def test_a_correct_job_has_only_the_limits_of_sessions():
     def main(node):
         Client(node, b"lock")
@@ -110,6 +111,7 @@ def test_a_correct_job_has_only_the_limits_of_sessions():
     assert {GUESSED_GRACE, SESSIONS_END_WITH_MAIN} <= set(table.notes)
 
 
+@pytest.mark.ci
 def test_closing_the_connection_ends_the_lock_without_a_grace_period():
     def main(node):
         Client(node, b"lock").socket.close()
@@ -118,6 +120,7 @@ def test_closing_the_connection_ends_the_lock_without_a_grace_period():
     assert violated(main) == {"exclusive"}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fault", ["lost_sessions", "lost_calls"])
 @pytest.mark.parametrize(("ignored", "expected"), [((), set()), ((OSError,), {"exclusive"})])
 def test_the_grace_period_of_a_leader_ends_at_its_next_check(fault, ignored, expected):
@@ -141,6 +144,7 @@ def test_a_leader_that_never_checks_its_session_has_a_bug():
     assert violated(main, lost_sessions=1) == {"exclusive"}
 
 
+@pytest.mark.ci
 def test_a_reset_before_the_work_gives_no_grace_period():
     def main(node):
         client = Client(node, b"lock")
@@ -164,6 +168,7 @@ def test_the_reset_of_another_session_gives_no_grace_period():
     assert violated(main, lost_calls=1) == {"exclusive"}
 
 
+@pytest.mark.ci
 def test_a_lock_that_leaks_after_a_pause_is_no_limit():
     def main(node):
         client = Client(node, b"lock")
@@ -209,6 +214,7 @@ def test_a_rival_can_run_before_a_statement_commits():
     assert "exclusive" in violations(program(main, {"db": Uncommitted()}, races=1))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("takeover", "verdict"), [(None, "holds"), (2, "violated")])
 def test_a_waiter_may_back_off_unless_there_is_a_deadline(takeover, verdict):
     def main(node):
@@ -223,6 +229,7 @@ def test_a_waiter_may_back_off_unless_there_is_a_deadline(takeover, verdict):
     assert check(model).verdicts["taken_over"] == verdict
 
 
+@pytest.mark.ci
 def test_a_waiter_has_time_for_two_polls_despite_shorter_sleeps():
     def main(node):
         client = Client(node)
@@ -236,6 +243,7 @@ def test_a_waiter_has_time_for_two_polls_despite_shorter_sleeps():
     assert program(main, {"db": Mutex()}, lease=1).calibration.timing.takeover_ms == 61_000
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 def test_working_without_the_lock_is_a_violation_even_if_the_owner_stalls(fault):
     def main(node):
@@ -250,6 +258,7 @@ def test_working_without_the_lock_is_a_violation_even_if_the_owner_stalls(fault)
     assert violated(main, **{fault: 1}) == {"exclusive"}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fault", ["lost_sessions", "lost_calls"])
 @pytest.mark.parametrize(("stops", "expected"), [(True, set()), (False, {"exclusive"})])
 def test_after_a_failed_check_a_holder_may_finish_its_work_but_begin_no_more(
@@ -276,6 +285,7 @@ def has_lock(client):
     return False
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fault", ["lost_sessions", "lost_calls"])
 @pytest.mark.parametrize(("stops", "expected"), [(True, set()), (False, {"exclusive"})])
 def test_a_finite_job_must_not_ignore_a_failed_check(fault, stops, expected):
@@ -290,6 +300,7 @@ def test_a_finite_job_must_not_ignore_a_failed_check(fault, stops, expected):
     assert violated(main, **{fault: 1}) == expected
 
 
+@pytest.mark.ci
 def test_a_job_must_not_tolerate_some_failed_checks():
     def main(node):
         client = Client(node, b"lock")
@@ -305,6 +316,7 @@ def test_a_job_must_not_tolerate_some_failed_checks():
     assert violated(main, lost_sessions=1) == {"exclusive"}
 
 
+@pytest.mark.ci
 def test_a_job_may_clean_up_after_a_failed_check():
     def main(node):
         client = Client(node, b"lock")
@@ -342,6 +354,7 @@ def with_heartbeat(rounds, *, stops=True, retakes=False):
     return main
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "main",
     [
@@ -357,14 +370,14 @@ def test_a_holder_with_a_heartbeat_may_finish_its_round(main):
     assert violated(main, lost_sessions=1) == set()
 
 
-@pytest.mark.parametrize(
-    "rounds", [pytest.param(lambda: repeat([15]), marks=pytest.mark.ci), lambda: 2 * [[5]]]
-)
+@pytest.mark.ci
+@pytest.mark.parametrize("rounds", [lambda: repeat([15]), lambda: 2 * [[5]]])
 @pytest.mark.usefixtures("short_trials")
 def test_a_holder_must_not_ignore_its_heartbeat(rounds):
     assert violated(with_heartbeat(rounds, stops=False), lost_sessions=1) == {"exclusive"}
 
 
+@pytest.mark.ci
 def test_a_holder_may_finish_a_block_of_several_pieces():
     def main(node):
         client = Client(node, b"lock")
@@ -386,6 +399,7 @@ def test_a_holder_may_finish_a_block_of_several_pieces():
     assert violated(main, lost_sessions=1) == set()
 
 
+@pytest.mark.ci
 def test_a_task_may_finish_its_piece_of_work():
     async def main(node):
         client = Client(node, b"lock")
@@ -436,6 +450,7 @@ async def leaks_and_raises(node):
         raise RuntimeError from None
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("main", [leaks, leaks_in_a_call, leaks_and_returns, leaks_and_raises])
 def test_a_cancellation_does_not_end_the_sessions_that_main_leaves_open(main):
     assert violated(main) == set()
@@ -443,7 +458,7 @@ def test_a_cancellation_does_not_end_the_sessions_that_main_leaves_open(main):
 
 
 @pytest.mark.parametrize("end", ["frees", "closes", "exits", "frees in another task"])
-@pytest.mark.release(readme=1, ci=3)
+@pytest.mark.ci
 def test_a_cancelled_contender_that_cleans_up_neither_holds_nor_waits(end):
     async def free_later(client):
         await asyncio.sleep(1)
@@ -483,6 +498,7 @@ def test_a_process_exits_only_after_the_jobs_of_its_thread_pools(timeout, expect
     assert violated(main) == expected
 
 
+@pytest.mark.ci
 def test_a_release_on_another_session_is_an_error_only_after_work_without_a_fault():
     def careless(node):
         Client(node, b"lock")
@@ -501,6 +517,7 @@ def test_a_release_on_another_session_is_an_error_only_after_work_without_a_faul
     assert violated(careful, lost_calls=1) == set()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("closes", "expected"), [(True, set()), (False, {"taken_over"})])
 def test_a_waiter_has_time_to_connect_again(closes, expected):
     def main(node):

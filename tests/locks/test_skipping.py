@@ -4,6 +4,7 @@ import pytest
 
 from tests.locks.random_programs import random_program
 from tests.locks.support import violations
+from tests.tiers.markers import marked
 
 
 def violated(model):
@@ -11,8 +12,8 @@ def violated(model):
 
 
 # The violation of the first program needs a fault that ends at a deadline.
-@pytest.mark.release(ci=1, cases=16, keep=["16"])
-@pytest.mark.parametrize("seed", [*range(16, 200), *range(16)])
+@pytest.mark.soak
+@pytest.mark.parametrize("seed", marked(range(200), release=range(16, 32)))
 def test_branching_at_every_poll_and_tick_finds_no_further_violation(seed):
     unbounded = random_program(seed, repeats=None, tick_ms=500)
     assert violated(random_program(seed)) == violated(unbounded)
@@ -22,7 +23,7 @@ def test_an_outage_can_end_just_before_its_first_request_times_out():
     assert "exclusive" in violated(random_program(198))
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("fault", ["slow_calls", "pauses", "outages"])
 def test_a_short_delay_shows_an_overlap_that_a_long_one_would_excuse(fault):
     """The program checks the lock before it takes it, and no race is allowed to show that."""
@@ -41,8 +42,8 @@ def reachable_symptoms(model):
     return {graph.states[key].symptoms(model.calibration.timing) for key in visited}
 
 
-@pytest.mark.release(ci=2, cases=8)
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.soak
+@pytest.mark.parametrize("seed", marked(range(40), ci=range(2), release=range(2, 8)))
 def test_joining_forced_steps_and_merging_states_hides_no_symptom(seed, monkeypatch):
     joined = reachable_symptoms(random_program(seed))
     monkeypatch.setattr("splitbrain.locks.graph.MAX_EDGE_STEPS", 1)

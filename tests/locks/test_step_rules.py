@@ -229,6 +229,7 @@ def test_a_crash_strikes_a_call_that_has_timed_out():
     assert run.times_of(LockSteps.strike) == [1000]
 
 
+@pytest.mark.ci
 def test_a_crash_strikes_a_call_that_blocks():
     assert Run(blocked_caller, Redis(), crashes=1).times_of(LockSteps.strike) == [1000]
 
@@ -263,6 +264,7 @@ def test_a_failover_loses_the_last_write():
     assert not run.is_taken()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("races", [1, None])
 def test_simultaneous_calls_race_with_and_without_a_fault(races):
     run = Run(caller, nodes=3, late=())
@@ -287,6 +289,7 @@ def test_a_new_call_races_with_a_repeated_poll():
     ]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("repeats", "polls"), [(1, 1), (2, 2), (None, 5)])
 def test_as_many_polls_as_the_bound_can_meet_a_fault(repeats, polls):
     assert len(Run(poller, repeats=repeats, crashes=1).times_of(LockSteps.strike)) == polls
@@ -300,6 +303,7 @@ def test_after_an_event_a_poll_can_meet_a_fault_again():
     assert run.times_of(LockSteps.strike) == [1000, 5000]
 
 
+@pytest.mark.ci
 def test_a_poll_that_writes_or_leads_elsewhere_is_no_repetition():
     def main(node):
         for _ in range(2):
@@ -360,6 +364,7 @@ def test_a_contender_can_start_around_a_call_that_blocks():
     assert Run(blocked_caller, Redis()).times_of(LockSteps.start).count(1000) == 2
 
 
+@pytest.mark.ci
 def test_an_outage_can_end_around_a_call_that_fails():
     run = Run(poller, outages=1)
     run.take(LockSteps.disconnect)
@@ -379,6 +384,7 @@ def test_a_pause_can_end_at_the_next_timer_of_its_contender():
     assert run.offered(LockSteps.wake)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("main", [caller, async_caller, holder(timeout=1)])
 def test_a_request_can_arrive_just_before_its_timeout_or_after_it_is_abandoned(main):
     run = Run(main, slow_calls=1)

@@ -51,7 +51,7 @@ def test_the_diagram_of_an_ordinary_run_is_current(page, tmp_path):
     assert (tmp_path / "run.svg").read_bytes() == picture.read_bytes()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("page", FAMILIES)
 def test_the_answers_to_the_exercises(page, command):
     heading, *answers = PAGES[page].rpartition("\n## ")[2].split("<details")

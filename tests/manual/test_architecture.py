@@ -3,8 +3,6 @@
 import ast
 import re
 
-import pytest
-
 from tests.support.places import ROOT
 
 PAGE = (ROOT / "ARCHITECTURE.md").read_text(encoding="utf-8")
@@ -30,7 +28,6 @@ def test_the_functions_on_the_way_exist():
     assert [f"{path}:{name}" for path, name in named if name not in defined_names(path)] == []
 
 
-@pytest.mark.ci
 def test_the_command_finds_the_steps_of_the_page(command, tmp_path):
     trace = tmp_path / "run.trace"
     faults = ["--crashes", 1, "--restarts", 1]

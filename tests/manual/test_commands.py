@@ -13,6 +13,7 @@ from splitbrain.cli.main import cli
 from tests.manual.inputs import DEPLOYMENTS, FILES, PROGRAMS, STDIN
 from tests.support.places import ROOT
 from tests.support.systems import write
+from tests.tiers.markers import marked
 
 COMMAND = re.compile(r"(?m)^(?:(#.*)\n)?(?:[^#\n]*\|)? *splitbrain ([^#\n]*)(#.*)?")
 EXIT = {"holds": {0}, "violated": {12, 13}, "undetermined": {20}}
@@ -39,10 +40,9 @@ def commands(page):
 
 
 PAGES = [p for p in sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]) if any(commands(p))]
-each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
 
 
-@each_page
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
 def test_commands_and_options_exist(page):
     for words, _ in commands(page):
         command = cli
@@ -69,8 +69,10 @@ def folder(page, tmp_path, monkeypatch):
     return tmp_path
 
 
-@pytest.mark.release(ci=1, soak=["README", "index"])
-@each_page
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "page", marked(PAGES, soak=["README.md", "index.md"]), ids=lambda page: page.stem
+)
 def test_commands_run_in_order(page, folder, command, monkeypatch):
     for words, codes in commands(page):
         if PARSED_ONLY & {word.partition("=")[0] for word in words}:

@@ -49,15 +49,18 @@ def test_zab_deletes_a_skipped_proposal_when_the_old_leader_returns(proposed):
     proposed.assert_holds()
 
 
+@pytest.mark.release
 def test_both_guarantees_of_zab_hold_and_are_not_vacuous():
     assert check(example("zab"), workers=1).verdict == "holds"
 
 
+@pytest.mark.release
 def test_a_vote_by_id_loses_a_committed_proposal():
     report = check(example("zab_by_id"), properties=["committed_is_never_lost"], workers=1)
     assert report.verdict == "violated"
 
 
+@pytest.mark.release
 def test_a_vote_by_zxid_revives_a_skipped_proposal_as_drawn(command, tmp_path, monkeypatch):
     monkeypatch.chdir(ROOT)
     picture = tmp_path / "zab-by-zxid.svg"
@@ -66,16 +69,23 @@ def test_a_vote_by_zxid_revives_a_skipped_proposal_as_drawn(command, tmp_path, m
     assert picture.read_bytes() == (ROOT / "docs/images" / picture.name).read_bytes()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("name", "verdict"), [("bully", "holds"), ("bully_meek", "violated")])
 def test_bully_must_reject_a_late_victory(name, verdict):
     # With two restarts, a node can receive two victories in the wrong order.
     assert check(example(name), crashes=2, restarts=2, workers=1).verdict == verdict
 
 
-@pytest.mark.release("five seconds", soak=["zab-0"])
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "code"),
-    [("bully", 0), ("bully_meek", 12), ("zab", 0), ("zab_by_id", 12), ("zab_by_zxid", 12)],
+    [
+        ("bully", 0),
+        ("bully_meek", 12),
+        pytest.param("zab", 0, marks=pytest.mark.soak),
+        ("zab_by_id", 12),
+        ("zab_by_zxid", 12),
+    ],
 )
 def test_a_full_deep_check_passes_only_with_all_rules(name, code, command, full_work):
     assert command("check", ROOT / f"examples/{name}.py", "--deep", "--workers", 1) == code

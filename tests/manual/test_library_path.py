@@ -18,6 +18,7 @@ from splitbrain.properties.election import one_leader
 from splitbrain.properties.views.leaders import LeaderView
 from tests.support.places import ROOT
 from tests.support.toolchains import require, run
+from tests.tiers.markers import marked
 
 EXAMPLES = ROOT / "examples/implementations"
 PAGE = (ROOT / "docs/authors/test-my-library.md").read_text(encoding="utf-8")
@@ -45,6 +46,7 @@ def test_the_page_shows_the_whole_adapter():
     assert "\n".join(blocks(PAGE, "python")) == adapter.partition("\n\n")[2]
 
 
+@pytest.mark.release
 def test_each_bug_is_found_and_fixed(tmp_path):
     """Each command gets a process, because the library changes between them."""
     (_, first), *steps = BLOCK.findall(PAGE)
@@ -68,8 +70,18 @@ def test_each_bug_is_found_and_fixed(tmp_path):
     assert "100 of 100 phases made progress" in printed
 
 
-@pytest.mark.release("toolchain", cases=3)
-@pytest.mark.parametrize("line", GO_FINDINGS)
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "line",
+    marked(
+        GO_FINDINGS,
+        release=[
+            "python etcd_raft/store/port.py 3.2.32 v3.2 && go test -C v3.2 -run PreVote",
+            "go test -C etcd_raft/store -run RemovedLeader",
+            "go test -C hashicorp_raft ./findings -run Restore",
+        ],
+    ),
+)
 def test_a_go_command_of_the_table_shows_its_bug(line, tmp_path):
     for name in ("etcd_raft", "hashicorp_raft", "starters"):
         shutil.copytree(EXAMPLES / name, tmp_path / name)
@@ -158,6 +170,7 @@ def test_a_polling_asyncio_task_continues_in_the_next_event(async_node):
     assert result.done()
 
 
+@pytest.mark.release
 def test_an_asyncio_request_is_answered_later_or_garbage_collected() -> None:
     page = (ROOT / "docs/authors/implementations.md").read_text(encoding="utf-8")
     names = {}
@@ -201,6 +214,7 @@ def test_the_skill_has_front_matter():
     ] == []
 
 
+@pytest.mark.release
 def test_the_commands_of_the_skill(command, tmp_path, monkeypatch):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)

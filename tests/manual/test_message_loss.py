@@ -5,8 +5,6 @@ The release tier generates the whole table again, in `tests/test_readme.py`.
 
 import runpy
 
-import pytest
-
 from tests.support.places import ROOT
 
 
@@ -22,7 +20,6 @@ def table_rows():
     return rows
 
 
-@pytest.mark.release(ci=1)
 def test_a_combination_of_each_row_has_its_results():
     program = runpy.run_path(str(ROOT / "docs/loss_table.py"))
     settings = program["SETTINGS"]

@@ -89,7 +89,7 @@ def test_clean_crashes_spare_no_invariant_with_asynchronous_timing(name):
     assert spared == SPARED_PROPERTIES[name]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "completed", "name", "budgets"),
     [

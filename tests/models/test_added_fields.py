@@ -16,6 +16,7 @@ from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.semantics.storage import memory
 from splitbrain.semantics.system import System
 from splitbrain.spec.epochs import Epoch
+from tests.tiers.markers import marked
 
 MODELS = {model.name: model for model in registry.installed()}
 FAULTS = {"crashes": 2, "restarts": 2, "lost_disks": 1, "failed_disks": 1}
@@ -106,16 +107,32 @@ def plans_of(model):
             yield catalogue.plan_of_scope(model, row)
 
 
-@pytest.mark.release(ci=20)
-@pytest.mark.parametrize("name", MODELS)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "name", marked(MODELS, ci=["consul", "kubernetes-lease", "non-blocking-commit"])
+)
 def test_a_subclass_takes_the_same_steps_under_faults(name):
     plan = next(plans_of(MODELS[name]))
     budget = attrs.evolve(plan.environment.budget, **FAULTS)
     compare_walks(plan.protocol, attrs.evolve(plan.environment, budget=budget), walks=2)
 
 
-@pytest.mark.release(ci=1, cases=12)
-@pytest.mark.parametrize("name", MODELS)
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        MODELS,
+        ci=["bully"],
+        release=[
+            "bully-election",
+            "elasticsearch",
+            "eureka-cluster",
+            "mongodb",
+            "paxos",
+            "redis-cluster",
+        ],
+    ),
+)
 def test_a_subclass_takes_the_same_steps_in_each_catalogue_row(name):
     for plan in plans_of(MODELS[name]):
         compare_walks(plan.protocol, plan.environment, walks=5)

@@ -41,7 +41,7 @@ def test_groups(model, expected):
     assert groups == expected.split()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "faults"),
     [

@@ -11,7 +11,6 @@ from splitbrain.models.kafka.model import Kafka
 from splitbrain.models.kafka_failover.model import KafkaFailover
 from splitbrain.semantics.calls.handlers import ModelCache
 from splitbrain.spec.protocol import handlers
-from tests.tiers.markers import SOAK
 
 RESTART = {"crashes": 1, "restarts": 1}
 #: The digests that checkpoints of version 0.3.0 store.
@@ -24,8 +23,8 @@ RELEASED = {
 }
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("states", [2_000, pytest.param(30_000, marks=SOAK)])
+@pytest.mark.release
+@pytest.mark.parametrize("states", [2_000, pytest.param(30_000, marks=pytest.mark.soak)])
 @pytest.mark.parametrize(
     ("model", "faults"),
     [

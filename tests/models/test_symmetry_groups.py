@@ -54,7 +54,7 @@ def test_groups(model, faults, expected):
     assert ["".join(str(id.number) for id in group) for group in groups] == expected.split()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("model", "faults", "expected"), CASES)
 def test_symmetry_is_verified_and_keeps_the_verdicts(model, faults, expected):
     plain = check(model, go_on=True, reduce=False, **faults)
@@ -63,7 +63,7 @@ def test_symmetry_is_verified_and_keeps_the_verdicts(model, faults, expected):
     assert reduced.distinct < plain.distinct
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("model", "faults", "expected"), ALIKE_WITHIN_THE_BOUND)
 def test_a_symmetry_within_the_bound_serves_no_goal_beyond_it(model, faults, expected):
     plain = check(model, go_on=True, reduce=False, **faults)

@@ -27,7 +27,7 @@ from tests.oracle.random_models import (
     with_healing,
     with_lossy_links,
 )
-from tests.tiers.markers import iterations
+from tests.tiers.markers import iterations, marked
 
 MOST_STATES = 120
 KINDS = ("eventually", "leads_to", "infinitely_often", "eventually_always")
@@ -140,8 +140,8 @@ def test_a_seeded_share():
     assert_agreement(0, 15)
 
 
-@pytest.mark.release(ci=1, cases=10)
-@pytest.mark.parametrize("batch", range(1, 301))
+@pytest.mark.soak
+@pytest.mark.parametrize("batch", marked(range(1, 301), ci=[1], release=range(2, 11)))
 def test_batches_of_random_models(batch, run_seed):
     assert_agreement(run_seed + batch * 2_000, 10)
 
@@ -150,19 +150,19 @@ def test_the_oracle_imports_nothing_from_the_checker():
     assert "splitbrain" not in Path(fairness.__file__).read_text()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
 def test_restricted_healing(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(FairModel))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_lossy_links(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_lossy_links(FairModel))
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("models", iterations(3, release=40, soak=400))
 def test_a_hunt_refutes_only_what_the_oracle_refutes(models):
     seed = hunt_seed(0, restarts_first=True)
@@ -180,19 +180,20 @@ def test_a_hunt_refutes_only_what_the_oracle_refutes(models):
     assert refuted
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_abrupt_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_abrupt_crashes(FairModel))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(6, release=30, soak=300))
 def test_random_assumptions(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_assumption(FairModel))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("crash_mode", ["abrupt", "fading"])
 @pytest.mark.parametrize("models", iterations(15, soak=150))
 @pytest.mark.usefixtures("endless_reports_are_allowed")

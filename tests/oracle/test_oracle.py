@@ -31,7 +31,7 @@ from tests.oracle.random_models import (
     with_healing,
     with_lossy_links,
 )
-from tests.tiers.markers import iterations
+from tests.tiers.markers import iterations, marked
 
 MOST_STATES = 200
 REFUSED = "a wrong declaration was reported"
@@ -87,36 +87,38 @@ def assert_agreement(first_seed, models, kind=RandomModel):
             assert is_right, f"seed {case.seed}, {engine} engine: {each} instead of {expected}"
 
 
-@pytest.mark.parametrize("models", [12, pytest.param(40, marks=pytest.mark.ci)])
+@pytest.mark.ci
+@pytest.mark.parametrize("models", [12, 40])
 def test_a_seeded_share(models):
     assert_agreement(0, models)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(10, release=40, soak=400))
 def test_ordinary_python(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, OrdinaryModel)
 
 
-@pytest.mark.release(ci=1, cases=2)
-@pytest.mark.parametrize("batch", range(1, 101))
+@pytest.mark.soak
+@pytest.mark.parametrize("batch", marked(range(1, 101), release=[1, 2]))
 def test_batches_of_random_models(batch, run_seed):
     assert_agreement(run_seed + batch * 10_000, 50)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(20, soak=400))
 def test_rollouts_and_one_way_cuts(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, OperatedModel)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", [RandomModel, OperatedModel])
 @pytest.mark.parametrize("models", iterations(3, release=10, soak=100))
 def test_restricted_healing(models, kind, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(kind))
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=20, soak=200))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 @LOSSES
@@ -145,7 +147,7 @@ def recording(kind):
     return make
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("kind", [RandomModel, OperatedModel])
 @pytest.mark.parametrize("models", iterations(6, release=12, soak=100))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
@@ -153,14 +155,14 @@ def test_lossy_links_reach_the_states_of_the_oracle(kind, models):
     assert_same_states(with_lossy_links(kind), models)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(6, release=12, soak=100))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_abrupt_crashes_reach_the_states_of_the_oracle(models):
     assert_same_states(with_abrupt_crashes(RandomModel), models)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, soak=12))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_abrupt_crashes_beside_rollouts_and_one_way_cuts(models):
@@ -168,7 +170,7 @@ def test_abrupt_crashes_beside_rollouts_and_one_way_cuts(models):
     assert_same_states(with_abrupt_crashes(OperatedModel), models)
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "kind",
     [RandomModel, OperatedModel, with_lossy_links(RandomModel), with_abrupt_crashes(RandomModel)],
@@ -181,7 +183,7 @@ def test_random_assumptions(kind, models, run_seed):
     assert_same_states(with_assumption(kind), models)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(6, release=20, soak=200))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_last_copies_before_a_restart_reach_the_states_of_the_oracle(models):
@@ -239,7 +241,7 @@ FIXES = {
 }
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.ci
 @pytest.mark.parametrize(("fix", "seed"), FIXES.items())
 def test_the_oracle_notices_when_a_fix_is_undone(fix, seed, monkeypatch):
     case, expected = next(solved(seed))
@@ -257,12 +259,14 @@ def identity_is_allowed(monkeypatch):
     monkeypatch.setattr(f"{confirm}._verify_set_order", lambda *_: ())
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("models", iterations(len(STYLES), release=70, soak=700))
 @pytest.mark.usefixtures("identity_is_allowed")
 def test_plain_properties(models):
     assert_agreement(0, models, PlainModel)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("seed", "owner", "rule"),
     [
@@ -281,5 +285,6 @@ def test_the_oracle_notices_a_missing_rule(seed, owner, rule, monkeypatch):
     assert results(PlainModel(seed), "reference") != expected
 
 
+@pytest.mark.ci
 def test_the_oracle_imports_nothing_from_the_checker():
     assert "splitbrain" not in Path(interpreter.__file__).read_text()

@@ -35,7 +35,7 @@ from tests.oracle.random_models import (
 )
 from tests.oracle.side_conditions import CONDITIONS, FINISHING_CONDITIONS
 from tests.support.interruptions import interrupted_checks, verdicts
-from tests.tiers.markers import iterations
+from tests.tiers.markers import iterations, marked
 
 
 @pytest.fixture(autouse=True)
@@ -68,7 +68,7 @@ def walks_in_python(monkeypatch):
 
 @pytest.fixture(autouse=True)
 def short_settling_walks(monkeypatch):
-    """`searched` ignores what these walks find, and their time grows with the square of their length."""
+    """`searched` ignores what these walks find, and their time is quadratic in their length."""
     monkeypatch.setattr("splitbrain.search.progress.recovery.MAX_SETTLING_STEPS", 100)
     monkeypatch.setattr("splitbrain.search.progress.recovery.STEADY_STEPS", 40)
 
@@ -112,6 +112,7 @@ def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
     assert_agreement(12, models)
 
 
+@pytest.mark.release
 def test_a_tabulated_step_that_no_state_has_decides_nothing():
     case = QuorumModel(80313)
     # Only these properties use deferred replies.
@@ -121,8 +122,8 @@ def test_a_tabulated_step_that_no_state_has_decides_nothing():
     assert not disagreement(case, expected)
 
 
-@pytest.mark.release(ci=1, cases=10)
-@pytest.mark.parametrize("batch", range(1, 501))
+@pytest.mark.soak
+@pytest.mark.parametrize("batch", marked(range(1, 501), ci=[1], release=range(2, 11)))
 def test_batches_of_random_models(batch, run_seed):
     assert_agreement(run_seed + batch * 2_000, 10)
 
@@ -131,6 +132,7 @@ def verdicts_of(plan):
     return {result.property.name: result.verdict for result in check(plan).results}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=20, soak=300))
 def test_a_change_to_reductions_keeps_the_verdicts(monkeypatch, models):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] >= 8)
@@ -165,8 +167,14 @@ def is_noticed(case, expected):
         return True
 
 
-@pytest.mark.release(ci=10)
-@pytest.mark.parametrize("name", CONDITIONS)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        CONDITIONS,
+        ci=["joint steps are transitions", "no joint polls", "a visible step is not silent"],
+    ),
+)
 def test_each_side_condition_is_needed(name, monkeypatch):
     case = CONDITIONS[name].case()
     expected = searched(case)
@@ -181,11 +189,13 @@ def test_a_refuted_pass_traces_back_a_state_that_cannot_recover():
     assert not disagreement(case, searched(case))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=10, soak=150))
 def test_restricted_healing(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(QuorumModel))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(4, release=10, soak=150))
 def test_reduced_searches_without_declarations(models, monkeypatch):
     solved = [*islice(small(0), models)]
@@ -194,18 +204,19 @@ def test_reduced_searches_without_declarations(models, monkeypatch):
         assert not disagreement(QuorumModel(declared.seed), expected)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
 def test_lossy_links(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_lossy_links(QuorumModel))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
 def test_abrupt_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_abrupt_crashes(QuorumModel))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(10, soak=100))
 def test_fading_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_dead_senders(QuorumModel, "fading"))
@@ -228,7 +239,7 @@ def assuming(seed):
     return case
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(4, release=20, soak=200))
 def test_assumptions(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, assuming)
@@ -248,6 +259,7 @@ def on(network, **scope):
     return lambda seed: SafetyModel(seed, network=network, timing="asynchronous", **scope)
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("eagerly")
 @pytest.mark.parametrize("models", iterations(2, release=40, soak=500))
 @pytest.mark.parametrize(
@@ -272,7 +284,7 @@ def test_a_search_that_finishes_sees_the_same_vectors(kind, reduction, models):
 
 
 @pytest.mark.usefixtures("eagerly")
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(1, soak=200))
 @pytest.mark.parametrize("spills", [False, True], ids=["in-memory", "spilled"])
 @pytest.mark.parametrize(
@@ -297,6 +309,7 @@ def test_a_reduced_search_resumes_from_any_checkpoint(kind, spills, models, tmp_
                 assert resumed.tally.states == whole.tally.states, (case.seed, stage)
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("eagerly")
 @pytest.mark.parametrize("models", iterations(2, release=20, soak=1000))
 @pytest.mark.parametrize("network", ["bag", "fifo"])
@@ -314,6 +327,7 @@ def test_no_pass_covers_the_length_of_a_counterexample(network, models, monkeypa
                 assert all(steps < shortest[name] for name in names & shortest.keys()), case.seed
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("eagerly")
 @pytest.mark.parametrize("name", FINISHING_CONDITIONS)
 def test_each_condition_of_finishing_is_needed(name, monkeypatch):

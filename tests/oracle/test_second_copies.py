@@ -66,7 +66,7 @@ def only_the_first(plan, report, search):
     return report
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("kind", [RandomModel, QuorumModel])
 @pytest.mark.parametrize("models", iterations(10, release=100, soak=1_000))
 @pytest.mark.usefixtures("endless_reports_are_allowed")

@@ -54,6 +54,7 @@ def test_a_fault_beyond_the_samples_gives_a_counterexample_to_induction(command,
         assert part in command.out
 
 
+@pytest.mark.release
 def test_inference_gives_up_on_a_fault_beyond_the_samples(command, tmp_path):
     file = load(tmp_path, edited(EXAMPLE, {MAJORITY: f"{MAJORITY} or len(votes) >= 50"})).__file__
     result = command.json("prove", file)
@@ -67,7 +68,6 @@ def test_a_refusal_has_its_own_exit_code(command):
     assert "no disk is lost" in command.err
 
 
-@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -92,6 +92,7 @@ def test_without_the_solver_the_message_names_the_extra(command, monkeypatch):
     assert "splitbrain[proofs]" in command.err
 
 
+@pytest.mark.release
 def test_the_command_and_the_package_load_without_the_solver():
     program = "import sys; sys.modules['z3'] = None;"
     program += " import splitbrain.cli.commands.prove, splitbrain.proofs"

@@ -47,6 +47,7 @@ def conclude(prop):
     return proving._conclude(encode(model, prop, write_back=False), lemmas=(), source="file")
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("answer", "has_counterexample", "reason"),
     [

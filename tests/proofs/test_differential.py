@@ -14,7 +14,6 @@ from splitbrain.proofs.walks import Move, WalkState
 from splitbrain.semantics.calls.invoke import Effect
 from tests.proofs.programs import program, property_program
 from tests.proofs.support import load
-from tests.tiers.markers import SOAK
 
 INPUTS = 6
 NUMBERS = (-1, 0, 1, 2, 3)
@@ -82,13 +81,12 @@ def compare(folder, seed):
     return counts
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "seeds",
     [
         range(8),
         pytest.param(range(8, 40), marks=pytest.mark.release),
-        *(pytest.param(range(at, at + 100), marks=SOAK) for at in range(100, 600, 100)),
+        *(pytest.param(range(at, at + 100), marks=pytest.mark.soak) for at in range(100, 600, 100)),
     ],
     ids=str,
 )
@@ -133,13 +131,12 @@ def compare_property(folder, seed):
     return counts
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "seeds",
     [
         range(10),
         pytest.param(range(10, 50), marks=pytest.mark.release),
-        *(pytest.param(range(at, at + 200), marks=SOAK) for at in range(100, 700, 200)),
+        *(pytest.param(range(at, at + 200), marks=pytest.mark.soak) for at in range(100, 700, 200)),
     ],
     ids=str,
 )

@@ -34,6 +34,7 @@ GIVES = 'evolve(s, mode="idle")'
 TAKES = 'evolve(t, mode="holding")'
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("outcome", "write_back", "verdict"),
     [

@@ -24,14 +24,13 @@ from tests.proofs import test_differential as basic
 from tests.proofs.extended_programs import delivery_program, poll_program
 from tests.proofs.programs import property_program
 from tests.proofs.support import load
-from tests.tiers.markers import SOAK
 
 INPUTS = 6
 PAIRS = [(number, name) for number in (0, 1, 2) for name in "ab"]
 SEEDS = [
     range(3),
     pytest.param(range(3, 15), marks=pytest.mark.release),
-    *(pytest.param(range(at, at + 100), marks=SOAK) for at in range(100, 500, 100)),
+    *(pytest.param(range(at, at + 100), marks=pytest.mark.soak) for at in range(100, 500, 100)),
 ]
 pytestmark = pytest.mark.filterwarnings("ignore::SyntaxWarning")
 
@@ -104,7 +103,7 @@ def compare_steps(folder, seed):
     return counts
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("seeds", SEEDS, ids=str)
 def test_the_extended_translation_includes_every_real_step(tmp_path, seeds):
     counts = sum((compare_steps(tmp_path, seed) for seed in seeds), Counter())
@@ -153,7 +152,6 @@ def compare_idleness(folder, seed):
     return counts
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("seeds", SEEDS, ids=str)
 def test_a_poll_without_an_effect_is_idle_in_the_translation(tmp_path, seeds):
     counts = sum((compare_idleness(tmp_path, seed) for seed in seeds), Counter())
@@ -198,7 +196,7 @@ def compare_violations(folder, seed):
     return counts
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("seeds", [range(10), *SEEDS[2:]], ids=str)
 def test_a_property_at_rest_is_violated_if_python_raises_or_rejects(tmp_path, seeds):
     results = {seed: compare_violations(tmp_path, seed) for seed in seeds}

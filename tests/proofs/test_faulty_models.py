@@ -96,6 +96,7 @@ EDITS = {
 LARGE = ("raft-election", "raft", "kraft", "two-phase-commit")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("base", "name"),
     [
@@ -120,7 +121,7 @@ def catalogued_bugs():
                 yield pytest.param(model, prop, bug, id=f"{model}/{bug['name']}")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("name", "prop", "bug"), list(catalogued_bugs()))
 def test_no_catalogued_bug_is_proved(name, prop, bug):
     found = find(name).variant(bug["variant"]) if "variant" in bug else find(name)

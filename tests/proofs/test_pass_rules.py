@@ -89,6 +89,7 @@ def proof(tmp_path):
     return write_proof(tmp_path, LEMMA)
 
 
+@pytest.mark.ci
 def test_the_correct_model_is_proved(build, proof):
     prove(build(), proof=proof).assert_proved()
 
@@ -111,11 +112,13 @@ FAULTS = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fault", FAULTS)
 def test_every_claim_is_checked_initially_and_at_every_step(build, proof, fault):
     assert core_verdict(build(FAULTS[fault]), "intact", proof) == "not proved"
 
 
+@pytest.mark.ci
 def test_a_solver_that_gives_up_proves_nothing(build, proof, monkeypatch):
     real_solve = obligations._solve
 
@@ -129,6 +132,7 @@ def test_a_solver_that_gives_up_proves_nothing(build, proof, monkeypatch):
     assert (report.verdict, report.reason) == ("not proved", "the solver gave up")
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("source", ["file", "shipped", "inferred"])
 def test_lemmas_from_every_source_are_verified(build, proof, monkeypatch, source):
     shipped = [proof] if source == "shipped" else []
@@ -157,6 +161,7 @@ NEVER_SYNCS = """
 """
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("storage", "options", "verdict"),
     [

@@ -14,6 +14,7 @@ from splitbrain.proofs import RefusedError, prove
 from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.proofs.trusted.quiescence import encode_rest, verify_rest
 from splitbrain.properties.consensus import agreement
+from tests.tiers.markers import marked
 
 
 def violations(name, is_wanted):
@@ -44,20 +45,30 @@ class MajorityOfNodes(WithSpare):
         return 2 * len(ids) > self.nodes
 
 
+@pytest.mark.release
 def test_paxos_is_proved_from_its_shipped_file(command):
     assert command("prove", "paxos", "--property", "agreement") == 0
     assert "fixed number of the other processes: p1, p2" in command.out
     assert "written, not inferred" in command.out
 
 
-@pytest.mark.release(ci=1, cases=1)
-@pytest.mark.parametrize("parameters", [{"proposers": 3}, {"repeat_promise": True}], ids=str)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "parameters",
+    [{"proposers": 3}, pytest.param({"repeat_promise": True}, marks=pytest.mark.soak)],
+    ids=str,
+)
 def test_the_proof_of_paxos_fits_other_parameters(parameters):
     assert proves_agreement(Paxos(**parameters))
 
 
-@pytest.mark.release(ci=1, cases=4)
-@pytest.mark.parametrize("plan", violations("paxos", lambda prop: prop.name == "agreement"))
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "plan",
+    marked(
+        violations("paxos", lambda prop: prop.name == "agreement"), ci=["own-value-beats-accepted"]
+    ),
+)
 def test_no_faulty_paxos_is_proved(plan):
     assert not proves_agreement(plan.protocol)
 
@@ -66,14 +77,13 @@ def test_a_fault_that_needs_six_acceptors_is_not_proved():
     assert not proves_agreement(AtMostThree())
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("model", [WithSpare, MajorityOfNodes])
 def test_acceptors_that_nodes_does_not_count_are_refused(model):
     with pytest.raises(RefusedError, match="must return ids"):
         encode(model(), agreement, write_back=False, is_extended=True)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("nodes", [5, 7])
 def test_a_majority_leaves_no_quiescent_split_brain(command, nodes):
     minimum = f"minimum_master_nodes={nodes // 2 + 1}"
@@ -83,10 +93,13 @@ def test_a_majority_leaves_no_quiescent_split_brain(command, nodes):
     assert command.out.splitlines()[0].endswith(f"with {nodes} nodes")
 
 
-@pytest.mark.release(ci=1, cases=3)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("nodes", "minimum"),
-    [(nodes, minimum) for nodes in range(3, 8) for minimum in (-1, *range(1, nodes // 2 + 1))],
+    marked(
+        [(nodes, minimum) for nodes in range(3, 8) for minimum in (-1, *range(1, nodes // 2 + 1))],
+        ci=[(3, -1)],
+    ),
 )
 def test_no_minimum_below_a_majority_is_proved(nodes, minimum):
     assert not proves_no_split_brain(Elasticsearch(nodes=nodes, minimum_master_nodes=minimum))
@@ -98,8 +111,14 @@ def test_a_wrong_minimum_gets_a_real_run():
     assert "both lead indefinitely" in report.trace.reason
 
 
-@pytest.mark.release(ci=1, cases=3)
-@pytest.mark.parametrize("plan", violations("elasticsearch", lambda prop: prop.kind == "at_rest"))
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "plan",
+    marked(
+        violations("elasticsearch", lambda prop: prop.kind == "at_rest"),
+        ci=["third-node-counted-twice"],
+    ),
+)
 def test_no_catalogued_violation_is_proved(plan):
     try:
         encoding = encode_rest(plan.protocol, plan.properties[0].declared, plan.environment)
@@ -108,7 +127,7 @@ def test_no_catalogued_violation_is_proved(plan):
     assert verify_rest(encoding, plan.environment, lambda: None).answer != "unsat"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("name", proof_mutants.SUBJECTS)
 def test_no_proved_mutant_is_refuted(tmp_path, monkeypatch, name):
     monkeypatch.syspath_prepend(tmp_path)

@@ -15,6 +15,7 @@ from splitbrain.proofs.trusted.lemmas import LemmaError, parse
 from splitbrain.proofs.trusted.meaning import formula_of
 from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, core_verdict, invariant_of
 from tests.support.places import ROOT
+from tests.tiers.markers import marked
 
 #: Only a release verifies the other stored proofs.
 QUICK = ("majority-vote", "bully-election")
@@ -32,7 +33,7 @@ def model_of(case):
     )
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "name",
     [pytest.param(name, marks=() if name in QUICK else pytest.mark.release) for name in CASES],
@@ -51,30 +52,24 @@ def test_each_shipped_file_is_tested():
     assert {path.name for path in SHIPPED.iterdir()} <= tested
 
 
-@pytest.mark.release(
-    ci=1,
-    soak=[
-        "raft-election",
-        "two-phase-commit",
-        "kraft",
-        "raft-vote-record",
-        "raft-write-back",
-        "raft-pre-vote",
-    ],
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "name", marked(CASES, ci=["majority-vote"], release=["bully-election", "raft"])
 )
-@pytest.mark.parametrize("name", CASES)
 def test_each_stored_proof_can_be_inferred(name):
     case = CASES[name]
     report = prove(model_of(case), case.property, infer=True, **case.world)
     assert (report.verdict, report.source) == (Verdict.PROVED, "inferred")
 
 
+@pytest.mark.release
 def test_cvc5_confirms_the_exported_obligations():
     pytest.importorskip("cvc5")
     report = prove(find(str(EXAMPLE)).protocol(), proof=EXAMPLE_PROOF)
     assert cvc5_answers(report.smtlib) == {"unsat": report.obligations}
 
 
+@pytest.mark.release
 def test_no_lemma_of_a_minimised_proof_can_be_omitted(example):
     lemmas = read_lemmas(EXAMPLE_PROOF)
     for at in range(0, len(lemmas), 4):

@@ -123,7 +123,7 @@ def assert_python_raises(module, leaders):
     assert not walker.satisfies(WalkState(tuple(nodes), frozenset(), ()), module.one_leader)
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("check", RAISING)
 def test_a_property_that_raises_from_six_nodes_is_not_proved(tmp_path, check):
     module = subject(tmp_path, check, quorum=f"{MAJORITY} or len(votes) >= 3")
@@ -134,7 +134,6 @@ def test_a_property_that_raises_from_six_nodes_is_not_proved(tmp_path, check):
     assert core_verdict(module.MajorityVote(), "one_leader", empty) == "not proved"
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("view", RAISING_VIEWS)
 def test_a_view_that_raises_prevents_a_proof(tmp_path, view):
     module = subject(tmp_path, view=view)
@@ -143,7 +142,7 @@ def test_a_view_that_raises_prevents_a_proof(tmp_path, view):
 
 
 # The lemmas do not suffice for the three that pick from a collection which may be empty.
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("check", RAISING[:8] + RAISING[11:12] + HARMLESS)
 def test_an_unreachable_exception_allows_a_proof(tmp_path, check):
     view = "x = [entry.ok for entry in s.log[: len(s.log) - 1]]"

@@ -135,6 +135,7 @@ def test_a_real_run_finds_a_reply_to_a_role_without_a_handler(build, name):
         prove(build(reply="Send(src, Command())"), name)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("name", "verdict"), [("no_leader", "proved"), ("no_lasting_leader", "not proved")]
 )

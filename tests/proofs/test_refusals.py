@@ -107,7 +107,7 @@ def test_a_property_that_captures_the_number_of_nodes_is_refused(tmp_path):
         prove(module.MajorityVote())
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("body", "decorator", "verdict"),
     [
@@ -152,6 +152,7 @@ def test_a_file_that_changed_after_it_was_loaded_is_refused(tmp_path):
         encode(module.MajorityVote(), module.one_leader, False)
 
 
+@pytest.mark.release
 def test_a_wrong_translation_is_noticed_on_real_steps(monkeypatch):
     monkeypatch.setattr(operators, "contains", lambda *_: operators.FALSE)
     with pytest.raises(RefusedError, match="differs from its translation"):

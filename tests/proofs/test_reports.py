@@ -114,6 +114,7 @@ def test_the_scope_has_the_line_of_an_assumption(build, part, code):
     assert line_of(module, part) in str(scope_of(module).excludes)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("about", "leads"), [(None, False), (None, True), ("elected", True)])
 def test_a_proof_says_if_the_property_was_never_exercised(build, about, leads):
     check = "return all(node.term != 0 for node in nodes if node.leads)"
@@ -122,7 +123,6 @@ def test_a_proof_says_if_the_property_was_never_exercised(build, about, leads):
     assert ("never exercised" in str(report.notes)) == (not leads)
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("part", "parts", "cause"),
     [

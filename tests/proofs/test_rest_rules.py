@@ -90,6 +90,7 @@ def is_proved(model, **rules):
     return verify_rest(encoding, environment, lambda: None).answer == "unsat"
 
 
+@pytest.mark.ci
 def test_the_plain_election_is_undetermined_although_no_quiescent_state_violates_it(build):
     report = prove(build(nodes=4))
     assert (report.verdict, report.nodes, report.obligations) == ("not proved", 4, 1)
@@ -98,12 +99,13 @@ def test_the_plain_election_is_undetermined_although_no_quiescent_state_violates
     assert "only clusters that come to rest" in report.scope.covers[1]
 
 
+@pytest.mark.ci
 def test_the_faulty_twin_is_proved_only_where_it_is_correct(build):
     assert is_proved(build(HALF, nodes=3))
     assert not is_proved(build(HALF, nodes=4))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("nodes", [2, 3, 4, 5])
 @pytest.mark.parametrize("member", ["pass", HALF], ids=["majority", "half"])
 @pytest.mark.parametrize("cut", ["symmetric", "intersecting", "one-way", "star"])
@@ -115,6 +117,7 @@ def test_a_proof_agrees_with_a_search(build, member, nodes, cut):
         assert is_proved(model) != is_violated
 
 
+@pytest.mark.ci
 def test_the_state_of_the_solver_is_no_counterexample(build, monkeypatch):
     monkeypatch.setattr(runs.RestingRuns, "_disturb", lambda *arguments: None)
     report = prove(build(HALF, nodes=4))
@@ -127,6 +130,7 @@ def test_a_real_run_that_violates_it_is_reported(build):
     assert (report.verdict, report.trace.length) == ("violated", 4)
 
 
+@pytest.mark.ci
 def test_the_partitions_are_those_of_the_fault_model(build):
     """Two nodes that cannot reach each other both count the third."""
     model = build(nodes=3)
@@ -136,10 +140,12 @@ def test_the_partitions_are_those_of_the_fault_model(build):
     assert "no partial or one-way" in "".join(prove(model).scope.covers)
 
 
+@pytest.mark.ci
 def test_a_budget_for_each_link_does_not_split_the_cluster_into_sides(build):
     assert prove(build(nodes=3), partitions={("n", "n"): 1}).proof is None
 
 
+@pytest.mark.ci
 def test_a_poll_that_needs_only_incoming_messages_is_safe_only_without_one_way_cuts(build):
     member = """@poll(reply=Base.status, link="incoming")
     def elect(self, s, replies): return Outcome(evolve(s, leads=s.id.number == 1 and not replies
@@ -148,6 +154,7 @@ def test_a_poll_that_needs_only_incoming_messages_is_safe_only_without_one_way_c
     assert not is_proved(build(member), cuts=("one-way",))
 
 
+@pytest.mark.ci
 def test_no_budget_of_partitions_narrows_a_proof(build):
     assert prove(build(HALF), partitions=0).proof is None
 
@@ -174,12 +181,13 @@ ILL_TYPED = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("place", ILL_TYPED)
 def test_each_write_is_checked_against_its_annotation(build, place):
     assert not is_proved(build(ILL_TYPED[place]))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("place", ILL_TYPED)
 def test_a_write_that_fits_keeps_the_proof(build, place):
     assert is_proved(build(ILL_TYPED[place].replace("None", "False")))
@@ -212,12 +220,14 @@ REPORTED = f"""{NEVER}@upon(Suspect)
     def g(self, s, peer): return Outcome(evolve(s, leads=False))"""
 
 
+@pytest.mark.ci
 def test_a_report_counts_only_if_there_is_a_detector(build):
     model = build(REPORTED)
     assert is_proved(model, detector="perfect")
     assert not is_proved(model)
 
 
+@pytest.mark.ci
 def test_a_detector_with_an_open_link_need_not_report_a_one_way_cut(build):
     model = build(REPORTED, edits={"<= 1": "== 0"})
     assert is_proved(model, detector="perfect")
@@ -232,6 +242,7 @@ def test_a_report_counts_only_where_it_is_true(build, event):
     assert not is_proved(build(member), detector="perfect")
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "member",
     [
@@ -246,6 +257,7 @@ def test_only_a_certain_step_of_the_cluster_itself_ends_quiescence(build, member
     assert not is_proved(build(NEVER + member))
 
 
+@pytest.mark.ci
 def test_a_set_that_is_not_known_exactly_may_be_unchanged(build):
     keeps = "evolve(s, peers=frozenset(sorted(s.peers)[:9]))"
     member = f"{NEVER}@timeout(when=lambda s: s.leads)\n    def f(self, s): return Outcome({keeps})"
@@ -260,6 +272,7 @@ def test_each_node_breaks_a_tie_in_its_own_way(build):
     assert not is_proved(build(f"def should_lead(self, s, replies): return {first} != s.id"))
 
 
+@pytest.mark.ci
 def test_a_crashed_node_takes_no_step_and_keeps_only_its_durable_fields(build):
     resigns = NEVER + "@timeout()\n    def f(self, s): return Outcome(evolve(s, leads=False))"
     edits = {"node.up and ": ""}
@@ -293,16 +306,19 @@ LOOP = """def elect(self, s, replies):
         return Outcome(evolve(s, leads=self.is_quorum(len(replies) + 1)))"""
 
 
+@pytest.mark.ci
 def test_a_loop_may_end_although_its_body_might_return(build):
     member = LOOP.replace("BEFORE", "pass").replace("peer < s.id", "peer < s.id and not repr(s)")
     assert not is_proved(build(member, nodes=3))
 
 
+@pytest.mark.ci
 def test_a_loop_that_may_break_has_not_seen_every_reply(build):
     assert is_proved(build(LOOP.replace("BEFORE", "pass"), nodes=3))
     assert not is_proved(build(LOOP.replace("BEFORE", "if peer > s.id: break"), nodes=3))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("declaration", "nodes", "verdict"),
     [
@@ -320,6 +336,7 @@ def test_a_property_is_required_where_it_says(build, declaration, nodes, verdict
     )
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("member", "verdict"), [("pass", True), (HALF, False)])
 def test_an_even_split_excuses_no_leader_but_not_two(build, monkeypatch, member, verdict):
     # Only the solver may decide.
@@ -328,11 +345,14 @@ def test_an_even_split_excuses_no_leader_but_not_two(build, monkeypatch, member,
     assert is_proved(build(member, "holds='with-majority'", nodes=4, edits=edits)) == verdict
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "rule",
     [
-        "self.is_quorum(len([s.id, *replies])) and min([s.id, *replies]) == s.id",
+        pytest.param(
+            "self.is_quorum(len([s.id, *replies])) and min([s.id, *replies]) == s.id",
+            marks=pytest.mark.ci,
+        ),
         "self.is_quorum(len(replies | {s.id: 0})) and min({s.id: 0, **replies}) == s.id",
         "self.is_quorum(len(replies) + 1) and not {p: r for p, r in replies.items() if p < s.id}",
         "self.is_quorum(len(replies) + 1) and max([s.id, *replies], key=lambda p: -p.number) == s.id",
@@ -361,6 +381,7 @@ def test_a_property_whose_dict_may_raise_is_not_proved(build, test, verdict):
     assert is_proved(build(edits=edits)) == verdict
 
 
+@pytest.mark.ci
 def test_a_cluster_that_never_comes_to_rest_is_not_proved(build):
     model = build("@timeout()\n    def f(self, s): return Outcome(evolve(s, ready=not s.ready))")
     report = prove(model)
@@ -374,12 +395,14 @@ def test_a_solver_that_gives_up_proves_nothing(build, monkeypatch):
     assert (report.verdict, report.reason) == ("not proved", "the solver gave up")
 
 
+@pytest.mark.ci
 def test_a_translation_that_differs_from_a_real_state_is_refused(build, monkeypatch):
     monkeypatch.setattr(RestValidator, "allows_idle", lambda *arguments: False)
     with pytest.raises(RefusedError, match="differs from its translation"):
         prove(build())
 
 
+@pytest.mark.ci
 def test_disk_faults_are_refused(build):
     with pytest.raises(RefusedError, match="no disk is lost"):
         prove(build(), lost_disks=1)

@@ -143,6 +143,7 @@ def only(formula, uses=()):
 NEVER = "def is_quorum(self, votes): return False\n    "
 
 
+@pytest.mark.ci
 def test_the_correct_model_is_proved_and_the_proof_is_stored_again(build, write, tmp_path):
     report = prove(build(), proof=write())
     assert (report.verdict, report.written, len(report.definitions)) == ("proved", True, 2)
@@ -150,24 +151,31 @@ def test_the_correct_model_is_proved_and_the_proof_is_stored_again(build, write,
     assert read_lemmas(tmp_path / "again.proof") == read_lemmas(write())
 
 
-@pytest.mark.release(readme=1, ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
-    "test", ["2 * len(votes) >= self.nodes", "2 * len(votes) > self.nodes or len(votes) >= 50"]
+    "test",
+    [
+        pytest.param("2 * len(votes) >= self.nodes", marks=pytest.mark.ci),
+        "2 * len(votes) > self.nodes or len(votes) >= 50",
+    ],
 )
 def test_only_a_majority_is_one(build, write, test):
     model = build(f"def is_quorum(self, votes): return {test}")
     assert failure(model, write()) == ("won", "count")
 
 
+@pytest.mark.ci
 def test_no_lemma_is_assumed_initially(build, write):
     assert failure(build(), write(**only("forall x in n: x != x", ["it"]))) == ("it", None)
 
 
+@pytest.mark.ci
 def test_every_lemma_is_proved_even_if_the_conclusion_does_not_use_it(build, write):
     false = {"name": "false", "formula": "forall x in n: x.voted == None"}
     assert failure(build(), write(lemmas=[false, *PROOF["lemmas"]])) == ("false", "vote")
 
 
+@pytest.mark.ci
 def test_the_lemmas_must_imply_the_property(build, write):
     """The explanation is not translated, but still counts as a violation."""
     report = prove(build(), proof=write(**only("forall x in n: x == x")))
@@ -175,11 +183,13 @@ def test_the_lemmas_must_imply_the_property(build, write):
     assert "imply the property" in report.reason
 
 
+@pytest.mark.ci
 def test_a_solver_that_gives_up_proves_nothing(build, write, monkeypatch):
     monkeypatch.setattr(obligations, "_solve", lambda *arguments: "unknown")
     assert failure(build(), write()) == ("stored", None)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("member", "step"),
     [
@@ -195,6 +205,7 @@ def test_a_history_sees_every_view(build, write, member, step):
     assert failure(build(NEVER + member), write(**proof)) == ("it", step)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "edit",
     [
@@ -219,6 +230,7 @@ def test_no_lemmas_are_inferred_about_a_history(build):
         prove(build())
 
 
+@pytest.mark.ci
 def test_version_1_keeps_the_fields_of_a_message(build):
     model = build(
         edit=(
@@ -231,20 +243,24 @@ def test_version_1_keeps_the_fields_of_a_message(build):
     assert len(encoded(model).vocabulary.symbols["sent.Vote"].arguments) == 3
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("formula", "holds"),
     [
-        ("forall b in numbers: b % 2 == 0 or b % 2 == 1", True),
+        pytest.param("forall b in numbers: b % 2 == 0 or b % 2 == 1", True, marks=pytest.mark.ci),
         ("forall b in numbers: b % 3 == 0 or b % 3 == 1", False),
         ("forall b in numbers, c in numbers: b < c -> c > b and b <= c and not b >= c", True),
-        ("forall b in numbers, c in numbers: b <= c -> b < c", False),
+        pytest.param(
+            "forall b in numbers, c in numbers: b <= c -> b < c", False, marks=pytest.mark.ci
+        ),
         ("forall x in n: x == x or x != x and x != x", True),
         ("forall x in n: (x == x or x != x) and x != x", False),
         ("forall x in n: x != x -> x != x -> x != x", True),
         ("forall x in n: exists y in n: x != y", True),
         ("exists x in n: forall y in n: x != y", False),
-        ('forall x in n: x.voted == None or x.voted == (1, "v1")', True),
+        pytest.param(
+            'forall x in n: x.voted == None or x.voted == (1, "v1")', True, marks=pytest.mark.ci
+        ),
         ('forall x in n: x.voted == None or x.voted == (0, "v1")', False),
     ],
 )

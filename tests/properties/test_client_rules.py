@@ -111,6 +111,7 @@ def test_a_client_must_be_one_in_every_state(prop, stage):
         check(model(prop, lacks_view=lambda s: s.id == READER and s.stage == stage))
 
 
+@pytest.mark.ci
 def test_the_explanation_of_a_counterexample_sees_the_same_clients():
     assert is_client(watched(OperationView(id=READER), set()))
     assert not is_client(watched(Process(REPLICA), set()))

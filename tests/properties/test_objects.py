@@ -101,10 +101,10 @@ def test_unanswered_appends_do_not_multiply_the_orders():
         is_linearizable(Log(), history, limit=10)
 
 
-@pytest.mark.release(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("write_back", "verdict"),
-    [(False, "violated"), pytest.param(True, "holds", marks=pytest.mark.ci)],
+    [(False, "violated"), (True, "holds")],
 )
 def test_a_model_uses_the_same_objects(write_back, verdict):
     @frozen

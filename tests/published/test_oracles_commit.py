@@ -18,21 +18,21 @@ def test_chang_and_roberts(engine: str) -> None:
     assert counted_by(engine, ChangRoberts(), (one_winner,)) == (137, 10)
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ENGINES)
 def test_simple_broadcast(engine: str) -> None:
     """The published count is that of three participants."""
     assert counted_by(engine, Committing(), (consistent,)) == (54_944, 21)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["table", "reference"])
 def test_non_blocking_broadcast(engine: str) -> None:
     model = Committing(nodes=2, broadcast="non-blocking")
     assert counted_by(engine, model, (consistent,)) == (4_284, 19)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ENGINES)
 def test_deciding_before_forwarding_breaks_consistency(engine: str) -> None:
     model = Committing(nodes=2, broadcast="wrong")
@@ -47,6 +47,6 @@ def test_a_backup_that_does_not_look_for_a_commit() -> None:
     assert broken_at(BackupManager(abort_after_commit=True), "consistent", symmetric=False) == 12
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_paxos_commit() -> None:
     assert counted(PaxosCommit()) == (1_321_761, 28)

@@ -20,7 +20,7 @@ def test_model_has_the_states_of_the_promela_model(terms, states):
     assert (result.distinct, str(result.properties["election_safety"].verdict)) == (states, "holds")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="needs SPIN")
 @pytest.mark.parametrize(("terms", "states"), COUNTS)
 def test_spin_counts(terms, states, tmp_path):

@@ -22,9 +22,9 @@ class SteppingDown(Raft):
         return Outcome(self.follow(s))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="needs SPIN and gcc")
-@pytest.mark.parametrize("pre_vote", [True, False])
+@pytest.mark.parametrize("pre_vote", [pytest.param(True, marks=pytest.mark.ci), False])
 def test_spin_counts_the_same_states(tmp_path, pre_vote):
     shutil.copy(Path(__file__).with_name("etcd_core.pml"), tmp_path)
     commands = f"spin -DPREVOTE={pre_vote:d} -a etcd_core.pml", "gcc -o pan pan.c", "./pan -w16"
@@ -36,6 +36,7 @@ def test_spin_counts_the_same_states(tmp_path, pre_vote):
     assert int(re.search(r"(\d+) states, stored", output)[1]) == len(states) + 1
 
 
+@pytest.mark.release
 def test_atomic_requests_reach_the_same_logs_as_messages():
     def logs(model, **rules):
         return {

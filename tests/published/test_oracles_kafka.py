@@ -7,17 +7,16 @@ import pytest
 from tests.published.oracle_kafka import AsyncIsr, Kafka, Unfenced
 from tests.published.oracle_kafka_settings import KafkaSettings
 from tests.published.oracles import Coarse, broken_at, counted, shown
-from tests.tiers.markers import SOAK
-
-RELEASE = pytest.mark.release
 
 COUNTS = [
-    pytest.param(Kafka("kip-279", replicas=2), False, 9_027, 18, marks=RELEASE),
-    pytest.param(Kafka("kip-320 first try", replicas=2), False, 8_429, 18, marks=RELEASE),
+    pytest.param(Kafka("kip-279", replicas=2), False, 9_027, 18, marks=pytest.mark.release),
+    pytest.param(
+        Kafka("kip-320 first try", replicas=2), False, 8_429, 18, marks=pytest.mark.release
+    ),
     (Kafka(replicas=2), False, 5_973, 18),
-    pytest.param(Kafka(), True, 123_311, 26, marks=SOAK),
-    pytest.param(Kafka(), False, 737_794, 26, marks=SOAK),
-    pytest.param(AsyncIsr(), True, 11_234, 21, marks=RELEASE),
+    pytest.param(Kafka(), True, 123_311, 26, marks=pytest.mark.soak),
+    pytest.param(Kafka(), False, 737_794, 26, marks=pytest.mark.soak),
+    pytest.param(AsyncIsr(), True, 11_234, 21, marks=pytest.mark.release),
 ]
 
 
@@ -26,8 +25,11 @@ def test_replication(model: Coarse, symmetric: bool, distinct: int, depth: int) 
     assert counted(model, symmetric) == (distinct, depth)
 
 
-@pytest.mark.release("five seconds", cases=1)
-@pytest.mark.parametrize(("unfenced", "distinct"), [("fetch", 144_225), ("shrink", 119_936)])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("unfenced", "distinct"),
+    [("fetch", 144_225), pytest.param("shrink", 119_936, marks=pytest.mark.soak)],
+)
 def test_a_fence_without_which_strong_isr_holds(unfenced: Unfenced, distinct: int) -> None:
     """Within this bound; without the fence of the fetch weak isr breaks, at depth 13."""
     assert counted(Kafka(unfenced=unfenced), True, kept=["strong isr"]) == (distinct, 26)
@@ -38,23 +40,23 @@ BROKEN = [
     (Kafka("high watermark", replicas=2), "strong isr", 10),
     (Kafka("kip-101", replicas=2), "weak isr", 12),
     (Kafka("kip-101", replicas=2), "strong isr", 12),
-    pytest.param(Kafka("high watermark"), "weak isr", 9, marks=RELEASE),
-    pytest.param(Kafka("high watermark"), "strong isr", 9, marks=RELEASE),
-    pytest.param(Kafka("kip-101"), "weak isr", 11, marks=RELEASE),
-    pytest.param(Kafka("kip-101"), "strong isr", 11, marks=RELEASE),
-    pytest.param(Kafka("kip-279"), "weak isr", 11, marks=RELEASE),
-    pytest.param(Kafka("kip-279"), "strong isr", 11, marks=RELEASE),
-    pytest.param(Kafka("kip-320 first try"), "weak isr", 12, marks=RELEASE),
-    pytest.param(Kafka("kip-320 first try"), "strong isr", 13, marks=RELEASE),
-    pytest.param(Kafka(unfenced="expand"), "strong isr", 12, marks=RELEASE),
-    pytest.param(Kafka(unfenced="high watermark"), "strong isr", 13, marks=RELEASE),
-    pytest.param(Kafka(unfenced="truncate"), "strong isr", 14, marks=RELEASE),
-    pytest.param(Kafka(unfenced="fetch"), "weak isr", 13, marks=RELEASE),
+    (Kafka("high watermark"), "weak isr", 9),
+    pytest.param(Kafka("high watermark"), "strong isr", 9, marks=pytest.mark.soak),
+    pytest.param(Kafka("kip-101"), "weak isr", 11, marks=pytest.mark.soak),
+    pytest.param(Kafka("kip-101"), "strong isr", 11, marks=pytest.mark.soak),
+    (Kafka("kip-279"), "weak isr", 11),
+    pytest.param(Kafka("kip-279"), "strong isr", 11, marks=pytest.mark.soak),
+    pytest.param(Kafka("kip-320 first try"), "weak isr", 12, marks=pytest.mark.soak),
+    pytest.param(Kafka("kip-320 first try"), "strong isr", 13, marks=pytest.mark.soak),
+    (Kafka(unfenced="expand"), "strong isr", 12),
+    pytest.param(Kafka(unfenced="high watermark"), "strong isr", 13, marks=pytest.mark.soak),
+    pytest.param(Kafka(unfenced="truncate"), "strong isr", 14, marks=pytest.mark.soak),
+    pytest.param(Kafka(unfenced="fetch"), "weak isr", 13, marks=pytest.mark.soak),
     (AsyncIsr(ignore_pending=True), "valid high watermark", 7),
 ]
 
 
-@pytest.mark.release(ci=5, cases=8)
+@pytest.mark.release
 @pytest.mark.parametrize(("model", "promise", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_loses_records(model: Coarse, promise: str, depth: int) -> None:
     assert broken_at(model, promise) == depth
@@ -76,6 +78,7 @@ SAFE = [
 ]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("model", "symmetric", "distinct", "depth"), SAFE, ids=shown)
 def test_settings_that_keep_records(
     model: Coarse, symmetric: bool, distinct: int, depth: int

@@ -21,7 +21,6 @@ from tests.published.oracle_prisoners import Prisoners, all_are_counted
 from tests.published.oracle_token_ring import TokenRing, stabilises
 
 HOLDS, STUTTERS, CYCLES = "holds", "violated by stuttering", "violated by a cycle"
-RELEASE = pytest.mark.release
 
 FED = [does_not_starve(seat) for seat in range(5)]
 OBTAIN = [will_obtain(client, resource) for client in range(3) for resource in sorted(RESOURCES)]
@@ -77,7 +76,6 @@ ROWS = {
 
 
 QUICK = {"TokenRing-4-3", "TokenRing-4-2", "Prisoners", "Prisoners-WFNext"}
-LONG = {"TokenRing"}
 
 
 def checked(model, properties, engine):
@@ -93,11 +91,7 @@ def outcome(result):
 
 
 def marks_of(name, engine):
-    if name in QUICK:
-        return ()
-    if name in LONG:
-        return RELEASE
-    return () if engine == "table" else RELEASE
+    return pytest.mark.ci if name in QUICK and engine == "table" else ()
 
 
 def cases():
@@ -106,7 +100,7 @@ def cases():
             yield pytest.param(name, engine, marks=marks_of(name, engine))
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize(("name", "engine"), [*cases()])
 def test_verdicts_and_states_are_those_of_tlc(name, engine):
     """A counterexample may end otherwise than TLC's and be valid, but these all end alike."""
@@ -117,8 +111,7 @@ def test_verdicts_and_states_are_those_of_tlc(name, engine):
     assert report.exploration.counts.distinct == distinct
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("engine", [pytest.param("reference", marks=RELEASE), "table"])
+@pytest.mark.parametrize("engine", [pytest.param("reference", marks=pytest.mark.release), "table"])
 def test_a_state_constraint_leaves_undetermined_a_property_that_tlc_accepts(engine):
     """AsyncTerminationDetection. TLC ignores the states outside the constraint, and reports "holds"."""
     report = checked(AsyncTermination(4), [termination_is_announced], engine)

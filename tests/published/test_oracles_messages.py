@@ -28,21 +28,20 @@ def question(model: Protocol, **more: Any) -> Question:
     return Question(model, model.environment, model.properties, until="explored", **more)
 
 
-RELEASE = pytest.mark.release
 COUNTS = [
     (ReliableBroadcast(), 14_424, 7),
     (ReliableBroadcast(nodes=10, bearable=3, faults=2, heard=False), 45, 1),
     (Logless(terms=2, versions=2), 947, 10),
-    pytest.param(Logless(), 11_141, 14, marks=RELEASE),
+    (Logless(), 11_141, 14),
     (EWD998(nodes=2), 2_360, 24),
-    pytest.param(EWD998(), 321_370, 47, marks=RELEASE),
+    (EWD998(), 321_370, 47),
     (Zen(terms=1, versions=1, any_config=True), 3_511, 16),
-    pytest.param(Zen(terms=1, any_config=True), 22_375, 22, marks=RELEASE),
-    pytest.param(Zen(), 176_577, 27, marks=RELEASE),
+    (Zen(terms=1, any_config=True), 22_375, 22),
+    (Zen(), 176_577, 27),
 ]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("model", "distinct", "depth"), COUNTS, ids=shown)
 def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: int) -> None:
     answer = told(question(model, symmetry=isinstance(model, Logless)).tables())
@@ -52,7 +51,6 @@ def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: 
     assert set(map(str, answer["verdicts"].values())) <= {"holds"}
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     "model",
     [
@@ -90,7 +88,7 @@ class Generous(Zen):
         return tuple(Outcome(o.state, to(self.processes(), o.sends[0].message)) for o in first)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "broken"),
     [

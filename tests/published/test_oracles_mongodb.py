@@ -13,7 +13,6 @@ from tests.published.oracle_raft_mongo import OwnTerms, RaftMongo, SyncSources
 from tests.published.oracles import broken_at, counted
 from tests.published.states import reachable
 from tests.support.table_samples import Question, told
-from tests.tiers.markers import SOAK
 
 POINT, COMMITTED = "commit point", "committed"
 
@@ -22,7 +21,7 @@ def slow(*values):
     return pytest.param(*values, marks=pytest.mark.release)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "holding", "distinct"),
     [
@@ -30,9 +29,9 @@ def slow(*values):
         slow(RaftMongo(3, "source"), None, 7_402),
         slow(RaftMongo(3, "term"), None, 6_763),
         slow(RaftMongo(3, "bounded"), None, 6_404),
-        pytest.param(RaftMongo(5, "source"), [], 230_091, marks=SOAK),
-        pytest.param(RaftMongo(5, "term"), [POINT], 133_066, marks=SOAK),
-        pytest.param(SyncSources(4, "source"), [], 226_262, marks=SOAK),
+        pytest.param(RaftMongo(5, "source"), [], 230_091, marks=pytest.mark.soak),
+        pytest.param(RaftMongo(5, "term"), [POINT], 133_066, marks=pytest.mark.soak),
+        pytest.param(SyncSources(4, "source"), [], 226_262, marks=pytest.mark.soak),
         slow(OwnTerms(), None, 4_580),
     ],
     ids=str,
@@ -76,6 +75,7 @@ def test_the_shipped_reconfiguration_model_has_the_reference_counts(model, symme
     assert str(result["verdicts"]["election_safety"]) == "holds"
 
 
+@pytest.mark.release
 def test_the_halved_quorum_fails_with_four_servers():
     assert (
         len(logless(HalvedConfigQuorum(nodes=4, voters=3, versions=3))["runs"]["election_safety"])

@@ -12,6 +12,7 @@ ENGINES = ["reference", "table"]
 PATIENT = [pytest.param("reference", marks=pytest.mark.release), "table"]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "symmetric", "distinct", "depth"),
     [
@@ -30,11 +31,12 @@ def test_the_specifications_that_paxos_refines(
     assert counted(model, symmetric) == (distinct, depth)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "distinct", "depth"),
     [
         (Simplified(), 1_207, 22),
-        pytest.param(Simplified(ballots=5, fast=(1, 3)), 25_617, 22, marks=pytest.mark.release),
+        (Simplified(ballots=5, fast=(1, 3)), 25_617, 22),
     ],
     ids=shown,
 )
@@ -52,6 +54,7 @@ COUNTS = [
 ]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("model", "symmetry", "distinct", "depth"), COUNTS, ids=shown)
 def test_paxos(engine: str, model: Protocol, symmetry: bool, distinct: int, depth: int) -> None:
@@ -68,6 +71,7 @@ LARGER = [
 ]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "symmetry", "distinct", "depth"), LARGER, ids=shown)
 def test_paxos_in_larger_scopes(
@@ -88,7 +92,7 @@ BROKEN = [
 ]
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_breaks_agreement(engine: str, model: Protocol, depth: int) -> None:
@@ -107,6 +111,7 @@ def test_some_broken_rules_need_three_ballots(engine: str, model: Protocol, dept
     assert broken_by(engine, model, agreement, symmetry=True) == depth
 
 
+@pytest.mark.release
 def test_three_ballots_break_nothing() -> None:
     """The control of the two above. There is no published count."""
     counted_by("table", Paxos(last=2), (agreement,), symmetry=True)

@@ -43,7 +43,7 @@ LARGER = [
 ]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "symmetry", "distinct", "depth"), LARGER, ids=shown)
 def test_raft_in_two_terms_or_with_two_entries(
@@ -52,6 +52,7 @@ def test_raft_in_two_terms_or_with_two_entries(
     assert counted_by(engine, model, PROPERTIES, symmetry) == (distinct, depth)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("symmetry", "distinct"), [(True, 163), (False, 871)])
 def test_a_restart(symmetry: bool, distinct: int) -> None:
     """TLC counts the restart of a follower that has nothing to lose; splitbrain takes it for no
@@ -75,7 +76,7 @@ BROKEN = [
 ]
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("model", "broken", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_violates_a_property(
@@ -92,7 +93,7 @@ LATER = [
 ]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "broken", "depth"), LATER, ids=shown)
 def test_some_broken_rules_need_two_terms(

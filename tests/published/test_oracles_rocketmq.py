@@ -14,9 +14,11 @@ from splitbrain.models.rocketmq_dledger.model import RocketMQDLedger
 from tests.published.states import reachable
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.skipif(not (shutil.which("spin") and shutil.which("gcc")), reason="needs SPIN and gcc")
-@pytest.mark.parametrize(("unclean", "minimum"), [(False, 1), (True, 1), (False, 2)])
+@pytest.mark.parametrize(
+    ("unclean", "minimum"), [pytest.param(False, 1, marks=pytest.mark.ci), (True, 1), (False, 2)]
+)
 def test_spin_counts_the_same_states(tmp_path, unclean, minimum):
     shutil.copy(Path(__file__).with_name("rocketmq_controller.pml"), tmp_path / "core.pml")
     spin = f"spin -o2 -DUNCLEAN={unclean:d} -DMINIMUM={minimum} -a core.pml"

@@ -52,10 +52,15 @@ def modelled(sentinels: int, quorum: int, epochs: int) -> set[tuple[Sentinel, ..
     return found
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("sentinels", "quorum", "epochs", "count"),
-    [(3, 2, 1, 532), (3, 1, 1, 589), (3, 3, 1, 268), (2, 2, 2, 72)],
+    [
+        pytest.param(3, 2, 1, 532, marks=pytest.mark.ci),
+        (3, 1, 1, 589),
+        (3, 3, 1, 268),
+        (2, 2, 2, 72),
+    ],
 )
 def test_sentinels_reach_the_same_states(
     sentinels: int, quorum: int, epochs: int, count: int

@@ -26,24 +26,23 @@ def question(model: Protocol, *properties: Any, **more: Any) -> Question:
     return Question(model, model.environment, properties or model.properties, **more)
 
 
-RELEASE = pytest.mark.release
 COUNTS = [
     # The last level is beyond the bound, where TLC does not count: its depths are one less.
     (LamportMutex(clocks=3), 10_209, 32),
-    pytest.param(LamportMutex(clocks=4), 70_472, 42, marks=RELEASE),
-    pytest.param(LamportMutex(), 724_274, 62, marks=RELEASE),
+    (LamportMutex(clocks=4), 70_472, 42),
+    (LamportMutex(), 724_274, 62),
     (Bakery(nodes=2), 2_303, 39),
     (Commitment(), 24_922, 16),
     (Snapshots(nodes=2, values=1), 3_600, 17),
-    pytest.param(Snapshots(nodes=2), 28_305, 17, marks=RELEASE),
+    (Snapshots(nodes=2), 28_305, 17),
     (StaticRaft(terms=2), 1_427, 13),
-    pytest.param(StaticRaft(), 5_509, 15, marks=RELEASE),
+    (StaticRaft(), 5_509, 15),
     (MultiPaxos(reads=0), 2_628, 19),
     (MultiPaxos(nodes=2), 582, 20),
 ]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("model", "distinct", "depth"), COUNTS, ids=shown)
 def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: int) -> None:
     asked = question(model, until="explored", symmetry=isinstance(model, MultiPaxos | StaticRaft))
@@ -62,7 +61,7 @@ def test_the_initial_votes_determine_the_decision(start: Any, promise: Any) -> N
     assert [*map(str, answer["verdicts"].values())] == ["holds"]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "model", [LamportMutex(), Commitment(), Snapshots(), MultiPaxos(), StaticRaft()], ids=shown
 )
@@ -120,7 +119,7 @@ def all_apply_the_same(views: Any) -> bool:
     return all(a == b for one in logs for other in logs for a, b in zip(one, other, strict=False))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "properties"),
     [

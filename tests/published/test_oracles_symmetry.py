@@ -29,7 +29,6 @@ MODELS = [
 ]
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("model", "properties"), MODELS, ids=shown)
 def test_the_claim_is_sound(model: Protocol, properties: tuple[Property, ...]) -> None:
     folds = folds_of(properties)

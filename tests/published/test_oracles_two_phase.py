@@ -25,7 +25,7 @@ COUNTS = [
 ]
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("model", "distinct", "depth"), COUNTS, ids=shown)
 def test_two_phase_commit(engine: str, model: Protocol, distinct: int, depth: int) -> None:
@@ -46,7 +46,7 @@ def test_a_crash_blocks_all_that_have_prepared(engine: str, model: Protocol, dep
     assert broken_by(engine, model, nobody_is_blocked) == depth
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("nodes", "distinct", "depth"), [(2, 168, 10), (3, 864, 13)])
 def test_a_logged_decision_and_a_restart_unblock(
@@ -65,7 +65,7 @@ INCONSISTENT = [
 ]
 
 
-@pytest.mark.release(ci=8)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(("model", "depth"), INCONSISTENT, ids=shown)
 def test_a_broken_rule_breaks_consistency(engine: str, model: Protocol, depth: int) -> None:

@@ -12,7 +12,6 @@ from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.system import System
-from tests.tiers.markers import SOAK
 
 
 def searched(model: Protocol, symmetry: bool = False) -> tuple[Exploration, Monitor]:
@@ -28,12 +27,11 @@ RAFT = [
     pytest.param(3, 2, 2_855, 10_137, 10),
     pytest.param(3, 3, 47_005, 186_633, 13, marks=pytest.mark.release),
     pytest.param(4, 2, 82_093, 387_172, 14, marks=pytest.mark.release),
-    pytest.param(3, 4, 705_171, 2_906_394, 16, marks=SOAK),
-    pytest.param(5, 2, 4_144_275, 25_028_915, 18, marks=SOAK),
+    pytest.param(3, 4, 705_171, 2_906_394, 16, marks=pytest.mark.soak),
+    pytest.param(5, 2, 4_144_275, 25_028_915, 18, marks=pytest.mark.soak),
 ]
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(("nodes", "terms", "distinct", "transitions", "depth"), RAFT)
 def test_raft_election(nodes: int, terms: int, distinct: int, transitions: int, depth: int) -> None:
     exploration, monitor = searched(RaftElection(nodes=nodes, max_term=terms))
@@ -45,8 +43,8 @@ def test_raft_election(nodes: int, terms: int, distinct: int, transitions: int, 
 
 TWO_PHASE = [
     pytest.param(3, 288, 761, 10),
-    pytest.param(7, 296_448, 1_735_809, 22, marks=SOAK),
-    pytest.param(8, 1_745_408, 11_657_217, 25, marks=SOAK),
+    pytest.param(7, 296_448, 1_735_809, 22, marks=pytest.mark.soak),
+    pytest.param(8, 1_745_408, 11_657_217, 25, marks=pytest.mark.soak),
 ]
 
 
@@ -73,6 +71,7 @@ def test_orbits_of_raft_election(nodes: int, terms: int, orbits: int, depth: int
     assert exploration.complete
 
 
+@pytest.mark.release
 def test_a_voter_that_votes_twice_breaks_election_safety() -> None:
     """Two stand, the third votes for both, both count the vote, both lead: 8 steps."""
     exploration, monitor = searched(RaftElection(broken=True))

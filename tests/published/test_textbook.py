@@ -40,19 +40,20 @@ def deep_verdict(command, model, *options):
     return verdict(command, model, "--deep", "--nodes", nodes, *options)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("result", RESULTS, ids=result_id)
 def test_a_plain_check_gives_the_known_result(command, result):
     options = ["--property", result["property"], *result["options"].split()]
     assert verdict(command, result["model"], *options) == result["verdict"]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("algorithm", ALGORITHMS, ids=class_name)
 def test_a_deep_check_fails_only_the_flawed_algorithms(command, algorithm):
     assert deep_verdict(command, algorithm["model"]) == algorithm["deep_verdict"]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("result", DEEP_VIOLATIONS, ids=result_id)
 def test_a_deep_check_finds_the_faults_that_break_a_property(command, result):
     options = ["--property", result["property"]]

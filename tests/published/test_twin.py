@@ -180,7 +180,7 @@ SCOPES = [
 ]
 
 
-@pytest.mark.release(ci=9)
+@pytest.mark.release
 @pytest.mark.parametrize(("n", "terms", "kind", "faults"), SCOPES)
 def test_both_forms_have_the_same_states(
     n: int, terms: int, kind: str, faults: dict[str, int]

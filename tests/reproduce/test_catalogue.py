@@ -6,6 +6,7 @@ from splitbrain.cli.commands.bugs import catalogues
 from splitbrain.reproduce.jobs import control_of, prepare
 from tests.reproduce.samples import bug
 from tests.support.servers import require
+from tests.tiers.markers import marked
 
 ROWS = [rows.full_name(row) for rows in catalogues(None) for row in rows.bugs if row.reproduced_on]
 #: The release tier has a quick row of each server. That of Elasticsearch 6 also guards its driver
@@ -26,8 +27,13 @@ RELEASE_ROWS = (
 )
 
 
-@pytest.mark.release(ci=3)
-@pytest.mark.parametrize("model", sorted({name.partition("/")[0] for name in ROWS}))
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "model",
+    marked(
+        sorted({name.partition("/")[0] for name in ROWS}), ci=["consul", "eureka", "redis-cluster"]
+    ),
+)
 def test_rows_and_controls_can_be_staged(model):
     for example, row in (bug(name) for name in ROWS if name.startswith(f"{model}/")):
         assert prepare(example, *control_of(example, row)).control, row.name
@@ -35,8 +41,8 @@ def test_rows_and_controls_can_be_staged(model):
 
 def test_the_list_marks_the_bugs_that_reproduce(command):
     assert command("bugs", "--model", "redis-sentinel") == 0
-    marked = {line.split()[0] for line in command.out.splitlines() if "· reproduces" in line}
-    assert marked and marked == {name for name in ROWS if name.startswith("redis-sentinel/")}
+    listed = {line.split()[0] for line in command.out.splitlines() if "· reproduces" in line}
+    assert listed and listed == {name for name in ROWS if name.startswith("redis-sentinel/")}
 
 
 def test_bugs_show_names_the_server(command):
@@ -45,13 +51,11 @@ def test_bugs_show_names_the_server(command):
     assert "splitbrain reproduce redis-sentinel/no-raft" in command.out
 
 
-@pytest.mark.release(
-    "server", cases=0, keep=[f"{name}-{run}" for name in RELEASE_ROWS for run in ("bug", "control")]
-)
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("options", "code"), [((), 12), (("--control",), 0)], ids=["bug", "control"]
 )
-@pytest.mark.parametrize("name", ROWS)
+@pytest.mark.parametrize("name", marked(ROWS, release=RELEASE_ROWS))
 def test_on_real_servers(name, options, code, command):
     require(name.partition("/")[0])
     assert command("reproduce", name, *options) == code, command.out + command.err

@@ -16,6 +16,7 @@ from tests.reproduce.cells import SCHEDULES, observe
 from tests.support.places import ROOT
 from tests.support.servers import require
 from tests.support.systems import configured
+from tests.tiers.markers import marked
 
 FILES = {
     "eureka": "eureka/contract/recommended-3",
@@ -44,8 +45,10 @@ ROWS = {
 }
 
 
-@pytest.mark.release("server", cases=0, keep=["eureka-node-down", "rocketmq-restart"])
-@pytest.mark.parametrize(("model", "row"), ROWS)
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    ("model", "row"), marked(ROWS, release=[("eureka", "node-down"), ("rocketmq", "restart")])
+)
 def test_a_cell_is_violated_exactly_if_the_servers_show_it(model, row, tmp_path):
     require(model)
     found, system = find_installed(model), model.partition("-")[0]

@@ -4,6 +4,7 @@ import pytest
 
 from tests.reproduce.conformance import conform
 from tests.support.servers import require
+from tests.tiers.markers import marked
 
 NO_FAULT = {"crashes": 0, "restarts": 0, "partitions": 0, "requests": 5}
 RESTART = NO_FAULT | {"crashes": 1, "restarts": 1}
@@ -128,10 +129,13 @@ SCHEDULES = {"elasticsearch": 10, "elasticsearch-zen2": 10, "patroni": 10, "eure
 SCHEDULES |= {"rocketmq": 4, "rocketmq-controller": 6}
 
 
-@pytest.mark.release("server", cases=0, keep=[f"{model}-0" for model in SCENARIOS])
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("model", "seed"),
-    [(model, seed) for model in SCENARIOS for seed in range(SCHEDULES.get(model, 20))],
+    marked(
+        [(model, seed) for model in SCENARIOS for seed in range(SCHEDULES.get(model, 20))],
+        release=[(model, 0) for model in SCENARIOS],
+    ),
 )
 def test_the_model_allows_the_behaviour_of_the_servers(model, seed):
     require(model)

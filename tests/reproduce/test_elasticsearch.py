@@ -166,7 +166,7 @@ def test_a_node_without_a_uuid_or_a_reply_is_no_second_cluster(uuids, observed, 
     assert bool(two_clusters(Client(driver))) is observed
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 def test_the_counterexample_of_the_readme_reproduces(command, tmp_path):
     require("elasticsearch")
     file, trace = ROOT / "examples/elasticsearch-unsafe.yml", tmp_path / "split-brain.trace"
@@ -175,10 +175,13 @@ def test_the_counterexample_of_the_readme_reproduces(command, tmp_path):
     assert command("reproduce", trace, "--set", "minimum_master_nodes=2") == 0, command.out
 
 
-@pytest.mark.release("server", cases=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "driver"),
-    [("elasticsearch", ZenDriver(ZEN)), ("elasticsearch-zen2", Zen2Driver(ZEN2))],
+    [
+        ("elasticsearch", ZenDriver(ZEN)),
+        pytest.param("elasticsearch-zen2", Zen2Driver(ZEN2), marks=pytest.mark.soak),
+    ],
 )
 def test_the_majority_accepts_writes_if_the_master_is_cut_off(model, driver):
     require(model)

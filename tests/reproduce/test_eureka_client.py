@@ -109,7 +109,7 @@ def calls(request, tmp_path_factory):
     return found
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 def test_a_404_advances_the_timestamp(calls):
     index = [call.status for call in calls].index(HTTPStatus.NOT_FOUND)
     rejected, registration, following = calls[index : index + 3]
@@ -117,6 +117,6 @@ def test_a_404_advances_the_timestamp(calls):
     assert rejected.timestamp < registration.timestamp <= following.timestamp
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 def test_a_new_session_can_leave_a_healthy_server(calls):
     assert len({call.port for call in calls}) == 2

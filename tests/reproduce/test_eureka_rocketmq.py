@@ -79,7 +79,7 @@ def test_a_distribution_without_jars_or_a_jdk_is_explained(tmp_path, monkeypatch
     assert jvm.jars(program, "*.jar") == "a-1.jar"
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 def test_the_warnings_of_a_jvm_stay_out_of_its_replies(tmp_path):
     toolchains.require(["java", "--version"], tmp_path)
     (tmp_path / "classes.jsa").write_text("not an archive")

@@ -23,9 +23,10 @@ from tests.reproduce.fixes.kafka_servers import TOPIC
 from tests.reproduce.fixes.risky import RISKY
 from tests.support.servers import require
 from tests.support.systems import write
+from tests.tiers.markers import marked
 
 CASES = (*RISKY, elasticsearch_minimum, sentinel_persistence)
-pytestmark = pytest.mark.release("server")
+pytestmark = pytest.mark.release
 
 
 def by_case(cases):
@@ -73,8 +74,7 @@ def test_the_printed_steps_keep_the_data_and_change_the_value(case, command, tmp
         assert followed == advice.commands
 
 
-@pytest.mark.release(soak=["kafka"])
-@by_case(CASES)
+@by_case(marked(CASES, soak=[case for case in CASES if case.MODEL == "kafka"]))
 def test_editing_the_files_is_enough_only_for_elasticsearch(case):
     outcome = run_isolated(partial(case.trial, program_of(case), None))
     assert outcome == case.CONTROL

@@ -10,6 +10,7 @@ from splitbrain.reproduce.servers import locate
 from tests.reproduce.kafka import damage, startup
 from tests.support.servers import require
 from tests.support.systems import audited
+from tests.tiers.markers import marked
 
 
 def run(job, *arguments):
@@ -17,7 +18,6 @@ def run(job, *arguments):
     return run_isolated(partial(job, locate(KafkaServers.server), *arguments))
 
 
-@pytest.mark.release(readme=2, ci=28)
 @pytest.mark.parametrize("name", [*startup.REFUSED, *startup.ACCEPTED])
 def test_audit_predicts_whether_kafka_starts(name, tmp_path):
     changes = startup.ACCEPTED[name] if name in startup.ACCEPTED else startup.REFUSED[name][0]
@@ -28,8 +28,21 @@ def test_audit_predicts_whether_kafka_starts(name, tmp_path):
     assert refused == (name in startup.REFUSED)
 
 
-@pytest.mark.release("server", cases=6)
-@pytest.mark.parametrize("name", startup.REFUSED)
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        startup.REFUSED,
+        release=[
+            "comment-after-number",
+            "min-isr-0",
+            "misspelt-role",
+            "voter-without-id",
+            "broker-is-a-voter",
+            "inter-broker-not-advertised",
+        ],
+    ),
+)
 def test_kafka_refuses(name):
     changes, message = startup.REFUSED[name]
     started, log = run(startup.start, changes, ())
@@ -37,14 +50,25 @@ def test_kafka_refuses(name):
     assert message in log
 
 
-@pytest.mark.release("server", cases=4)
-@pytest.mark.parametrize("name", startup.ACCEPTED)
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        startup.ACCEPTED,
+        release=[
+            "base",
+            "comment-after-unknown-name",
+            "unadvertised-listener",
+            "controller-advertised",
+        ],
+    ),
+)
 def test_kafka_accepts(name):
     started, log = run(startup.start, startup.ACCEPTED[name], ())
     assert started, log
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("changes", "folders", "message"),
     [
@@ -68,7 +92,7 @@ def read(text, folder):
     return values, [found.rule for found in (*health.errors, *health.losses)]
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 def test_described_topics(tmp_path):
     rules = {}
     for state, text in run(damage.topics).items():
@@ -83,8 +107,8 @@ def test_described_topics(tmp_path):
     }
 
 
-@pytest.mark.release("server", cases=1)
-@pytest.mark.parametrize("kraft_version", [0, 1])
+@pytest.mark.release
+@pytest.mark.parametrize("kraft_version", [0, pytest.param(1, marks=pytest.mark.soak)])
 def test_described_quorum(kraft_version, tmp_path):
     outputs = run(damage.quorum, kraft_version)
     assert len(outputs) == 4
@@ -94,7 +118,7 @@ def test_described_quorum(kraft_version, tmp_path):
         assert found == ["health/member-down"] * state.startswith("one-down"), text
 
 
-@pytest.mark.release("server", cases=1)
-@pytest.mark.parametrize("node", ["n1", "controller"])
+@pytest.mark.release
+@pytest.mark.parametrize("node", ["n1", pytest.param("controller", marks=pytest.mark.soak)])
 def test_a_server_exits_when_its_disk_is_full(node):
     assert "No space left on device" in run(damage.full_disk, node)

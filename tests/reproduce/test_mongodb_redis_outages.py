@@ -19,22 +19,31 @@ from tests.reproduce.conformance import conform
 from tests.support.servers import require
 from tests.systems.redis.deployments import sentinel
 
-pytestmark = pytest.mark.release("server")
+pytestmark = pytest.mark.release
 NO_FAULT = {"crashes": 0, "partitions": 0, "requests": 2}
 ROLLOUT = NO_FAULT | {"rollouts": 1, "gate": "rejoined"}
 ONE_CUT = NO_FAULT | {"partitions": 1}
 MONGODB = {"primary": 1, "terms": 5}
 
 
-@pytest.mark.release(cases=2)
 @pytest.mark.parametrize(
     ("model", "parameters", "faults"),
     [
         ("mongodb", MONGODB, ROLLOUT),
-        ("mongodb", MONGODB, ONE_CUT | {"cuts": ["out-of"]}),
+        pytest.param("mongodb", MONGODB, ONE_CUT | {"cuts": ["out-of"]}, marks=pytest.mark.soak),
         ("mongodb", MONGODB | {"members": "1,1,arbiter"}, ONE_CUT | {"cuts": ["intersecting"]}),
-        ("redis-sentinel", {"replicas": 1, "epochs": 2}, ROLLOUT | {"rollouts": "redis=1"}),
-        ("redis-cluster", {"replicas": 1}, ROLLOUT | {"rollouts": "m1=1,r1=1"}),
+        pytest.param(
+            "redis-sentinel",
+            {"replicas": 1, "epochs": 2},
+            ROLLOUT | {"rollouts": "redis=1"},
+            marks=pytest.mark.soak,
+        ),
+        pytest.param(
+            "redis-cluster",
+            {"replicas": 1},
+            ROLLOUT | {"rollouts": "m1=1,r1=1"},
+            marks=pytest.mark.soak,
+        ),
     ],
     ids=["mongodb-rollout", "mongodb-one-way", "mongodb-arbiter", "sentinel", "cluster"],
 )

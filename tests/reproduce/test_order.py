@@ -25,7 +25,7 @@ from tests.support.servers import require
 from tests.support.systems import write
 from tests.systems.advice_fixtures import elasticsearch_with_one_founder, grown_etcd, sequence
 
-pytestmark = pytest.mark.release("server")
+pytestmark = pytest.mark.release
 NO_VOLUME = "storage/no-volume"
 BOOTSTRAP = "elasticsearch/separate-bootstrap"
 LISTS_ITSELF = "etcd/lists-only-itself"

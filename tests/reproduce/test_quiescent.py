@@ -25,11 +25,15 @@ def races(example):
     return racing_steps(example.system, example.states)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "arguments",
     [
-        f"{SENTINEL} --crashes 0 --partitions 1 --requests 1 --property acknowledged_writes_survive",
+        pytest.param(
+            f"{SENTINEL} --crashes 0 --partitions 1 --requests 1"
+            " --property acknowledged_writes_survive",
+            marks=pytest.mark.ci,
+        ),
         f"{SENTINEL} --crashes sentinel=1 --partitions 1 --property writes_can_resume",
     ],
 )

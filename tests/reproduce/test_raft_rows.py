@@ -16,8 +16,9 @@ from tests.reproduce.conformance import conform
 from tests.support.places import ROOT
 from tests.support.servers import require
 from tests.support.systems import configured
+from tests.tiers.markers import marked
 
-pytestmark = pytest.mark.release("server")
+pytestmark = pytest.mark.release
 FILES = {
     "etcd": ROOT / "tests/systems/etcd/contract/recommended-3/etcd.conf.yml",
     "consul": ROOT / "tests/systems/consul/contract/recommended-3",
@@ -39,13 +40,12 @@ def cells(system, row, **settings):
     return Evaluator(check, Searcher(), Policy()).evaluate(next(check.cases()), [row]).cells
 
 
-@pytest.mark.release(cases=1)
 @pytest.mark.parametrize(
     ("system", "row", "settings"),
     [
         ("etcd", "rolling-restart", {"ephemeral": "true"}),
-        ("etcd", "partial-partition", {"nodes": 4}),
-        ("consul", "rolling-restart", {"gate": "started"}),
+        pytest.param("etcd", "partial-partition", {"nodes": 4}, marks=pytest.mark.soak),
+        pytest.param("consul", "rolling-restart", {"gate": "started"}, marks=pytest.mark.soak),
     ],
     ids=str,
 )
@@ -56,8 +56,8 @@ def test_a_violated_cell_reproduces(system, row, settings):
     assert outcome.verdict == "reproduced", outcome
 
 
-@pytest.mark.release(cases=1)
-@pytest.mark.parametrize("system", FILES)
+@pytest.mark.soak
+@pytest.mark.parametrize("system", marked(FILES, release=["etcd"]))
 def test_a_rollout_that_holds_keeps_a_writer_and_its_keys(system):
     require(system)
     assert {cell.verdict for cell in cells(system, "rolling-restart")} == {"holds"}
@@ -74,8 +74,8 @@ def test_partial_partitions_hold(system):
     assert {cell.verdict for cell in cells(system, "partial-partition")} == {"holds"}
 
 
-@pytest.mark.release(cases=2)
-@pytest.mark.parametrize("cut", CUTS)
+@pytest.mark.soak
+@pytest.mark.parametrize("cut", marked(CUTS, release=["link"]))
 @pytest.mark.parametrize("system", FILES)
 def test_writes_resume_during_a_partial_partition(system, cut):
     require(system)

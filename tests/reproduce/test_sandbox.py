@@ -34,6 +34,7 @@ def install(tmp_path, monkeypatch):
     return write
 
 
+@pytest.mark.release
 def test_servers_have_their_own_namespaces_and_no_route_out(monkeypatch):
     require()
     monkeypatch.setenv("ETCD_INITIAL_CLUSTER", "production")
@@ -47,7 +48,7 @@ def test_servers_have_their_own_namespaces_and_no_route_out(monkeypatch):
     assert not seen["folder"].exists()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("loopback", [False, True])
 def test_faults_take_effect(loopback):
     require()
@@ -56,6 +57,7 @@ def test_faults_take_effect(loopback):
     assert events == [(False, True), (True, True), (True, False), (False, True, ["file"]), []]
 
 
+@pytest.mark.release
 def test_faults_reach_an_unprivileged_daemon():
     require()
     events = []
@@ -69,12 +71,14 @@ def test_a_refused_user_namespace_is_explained(install):
         unprivileged()
 
 
+@pytest.mark.release
 def test_a_server_that_exits_is_not_awaited():
     require()
     with pytest.raises(SplitbrainError, match="a does not start"):
         run_isolated(samples.exiting)
 
 
+@pytest.mark.release
 def test_a_one_way_cut_passes_a_request_and_loses_its_reply():
     require()
     events = []
@@ -82,12 +86,13 @@ def test_a_one_way_cut_passes_a_request_and_loses_its_reply():
     assert events == [("192.0.2.13", False), True]
 
 
+@pytest.mark.release
 def test_a_closed_connection_can_be_kept_from_outlasting_a_partition():
     require()
     assert run_isolated(samples.orphaned)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("name", ["absent", "tcp_available_congestion_control"])
 def test_a_server_starts_if_the_limit_on_retries_is_absent_or_read_only(name):
     require()
@@ -107,7 +112,7 @@ def test_hosts_cannot_be_created_outside_the_sandbox(monkeypatch):
         Hosts(["a"])
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("name", ["SIGINT", "SIGKILL"])
 def test_no_process_survives_the_command(name, install, tmp_path):
     require()
@@ -140,7 +145,7 @@ def test_no_process_survives_the_command(name, install, tmp_path):
         assert process.wait() not in (0, 12)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "message"),
     [("etcd Version: 3.2.9", "is etcd 3.2.9; put version 3.4 or later"), ("?", "no known version")],

@@ -81,7 +81,6 @@ def test_a_control_changes_settings_or_skips_the_last_fault():
     assert not prepare(bug("redis-sentinel/no-raft")[0], {"wait": "0"}).control
 
 
-@pytest.mark.release(ci=6)
 @pytest.mark.parametrize(
     ("name", "changes", "message"),
     [

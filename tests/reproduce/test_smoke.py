@@ -5,10 +5,13 @@ import pytest
 from tests.support.servers import require
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "node"),
-    [("redis-sentinel/empty-master", "redis1"), ("etcd-reads/serializable-read-is-stale", "n2")],
+    [
+        pytest.param("redis-sentinel/empty-master", "redis1", marks=pytest.mark.ci),
+        ("etcd-reads/serializable-read-is-stale", "n2"),
+    ],
 )
 def test_a_real_server_loses_or_misses_the_write(name, node, command, tmp_path):
     require(name.partition("/")[0])

@@ -27,6 +27,7 @@ from splitbrain.traces.formats import itf, schedule
 from splitbrain.traces.text.trace_text import trace_text
 from tests.runs import voting
 from tests.runs.voting import Failing, VotesOnce, Voting
+from tests.tiers.markers import marked
 
 
 def compared_with(fixed):
@@ -47,7 +48,6 @@ def stored(name):
     return rerun(run, find(run.model), controls=catalogued_fixes).trace
 
 
-@pytest.mark.release(ci=4)
 @pytest.mark.parametrize(
     ("name", "changes"),
     [
@@ -128,7 +128,7 @@ def test_a_history_and_only_the_empty_field_that_is_read_are_shown():
         assert "padding" not in text
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "step", "kind", "fixed"),
     [
@@ -277,8 +277,22 @@ def test_a_model_without_a_catalogued_defect_has_no_fix():
     assert [*catalogued_fixes(plan, "election_safety")] == []
 
 
-@pytest.mark.release(ci=1, cases=12)
-@pytest.mark.parametrize("model", sorted(entry_points()))
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "model",
+    marked(
+        sorted(entry_points()),
+        ci=["bully"],
+        release=[
+            "bully-election",
+            "elasticsearch",
+            "eureka-cluster",
+            "mongodb",
+            "paxos",
+            "redis-cluster",
+        ],
+    ),
+)
 def test_each_bug_has_its_plan_and_control_by_name_and_by_trace(model):
     catalogue = read(find(model))
     for bug in catalogue.bugs:

@@ -32,10 +32,12 @@ def continued(prop, *, from_term, engine="reference", **options):
     return result
 
 
+@pytest.mark.ci
 def test_an_eventually_goal_that_only_the_prefix_meets_holds():
     assert continued(sb.eventually()(in_term_one), from_term=2).verdict == "holds"
 
 
+@pytest.mark.ci
 def test_an_eventually_goal_that_no_state_meets_is_violated():
     @sb.eventually()
     def in_term_ten(views):

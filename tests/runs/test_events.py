@@ -11,7 +11,6 @@ from splitbrain.runs.events import Events
 TRACES = sorted((Path(__file__).parents[2] / "models").rglob("*.trace"))
 
 
-@pytest.mark.release(ci=13)
 @pytest.mark.parametrize("file", TRACES[::8], ids=lambda file: file.stem)
 def test_the_events_together_have_all_successors(file):
     simulation = Simulation.from_trace(file)

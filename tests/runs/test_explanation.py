@@ -106,6 +106,7 @@ def test_zen_has_no_term_and_its_last_step_is_not_the_cause():
     assert "term" not in text and story(trace).deciding() == {1, 7}
 
 
+@pytest.mark.release
 def test_an_itf_file_is_explained_when_it_is_replayed(command, tmp_path):
     trace = stored("elasticsearch", "minimum-not-set")
     trace = explained(trace, find(trace.model), controls=catalogued_fixes)
@@ -163,7 +164,7 @@ def differing_after_the_second(one, other):
     return [index for index in differing(one, other) if index >= 2]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("rule", [differing, differing_before_a_match, differing_after_the_second])
 def test_only_conflicting_entries_of_random_logs_are_marked(rule):
     """A rule lists the indexes at which two logs conflict."""

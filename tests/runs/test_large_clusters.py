@@ -39,6 +39,7 @@ def test_a_label_names_exactly_its_pairs(whole):
             assert pairs_in_label(label(lanes, cut, whole)) == cut
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("few_cuts")
 @pytest.mark.parametrize("name", ["run.trace", "run.json"])
 def test_two_even_splits_are_replayed(name, tmp_path, command):

@@ -84,18 +84,21 @@ def trace(model):
     return simulation.trace()
 
 
+@pytest.mark.ci
 @each_way
 def test_code_that_diverges_is_tried_on_fresh_nodes(claim_of, trace, model, scheduler):
     scheduler.lost_ticks = FRESH_NODE_TRIES - 1
     assert claim_of(trace, model) == {"stays_in_term_0": "term 1"}
 
 
+@pytest.mark.ci
 @each_way
 def test_code_that_is_repaired_has_no_claim(claim_of, trace, model, scheduler):
     scheduler.lost_ticks = 1_000
     assert claim_of(trace, model) == {}
 
 
+@pytest.mark.ci
 def test_a_simulation_does_not_hide_an_exception_in_a_panic(trace, model, scheduler):
     scheduler.is_broken = True
     with pytest.raises(ModelError, match="AssertionError"):

@@ -193,6 +193,7 @@ def written_and_run(
     return trace, rerun(load(dump(trace)), model)
 
 
+@pytest.mark.release
 @settings(SOME, max_examples=2 * FEW)
 @given(drawn(), environments(), st.randoms(use_true_random=False))
 def test_any_run_is_found_again_by_its_lines(
@@ -228,6 +229,7 @@ class Alike(Known):
         return Outcome(evolve(s, value=2))
 
 
+@pytest.mark.release
 def test_losses_of_messages_that_are_written_alike_are_told_apart() -> None:
     protocol, world = Alike(nodes=2, seed=1, parts=0), Environment(budget=Budget(drops=1))
     system = System(protocol, world, few_values.folds)

@@ -68,7 +68,7 @@ def test_the_enabled_steps_are_those_of_the_search(name):
     compare_with_the_search(name, 0, 20)
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize("name", entry_points())
 def test_the_enabled_steps_of_every_model_are_those_of_the_search(name):
     for seed in range(3):
@@ -215,7 +215,7 @@ def test_a_counterexample_opens_at_its_end(name):
     assert [*map(opens_with_its_violation, ROOT.glob(pattern))]
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_every_counterexample_opens_at_its_end():
     for file in ROOT.glob("models/*/counterexamples/*.trace"):
         opens_with_its_violation(file)

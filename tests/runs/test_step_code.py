@@ -114,7 +114,6 @@ def test_a_file_that_has_changed_gives_only_the_location(file, content):
     assert not listing.lines
 
 
-@pytest.mark.release(ci=24)
 @pytest.mark.parametrize("name", sorted(entry_points()))
 def test_a_repeated_call_has_the_outcome_of_its_step(name):
     catalogue = read(find(name))
@@ -134,6 +133,7 @@ def test_a_repeated_call_has_the_outcome_of_its_step(name):
     assert calls
 
 
+@pytest.mark.release
 def test_the_page_shows_source_as_text_and_the_writes_of_a_field(file, page):  # noqa: F811
     render(rename(trace_of(file), {"n1": "alpha"}), file.with_suffix(".html"))
     page.goto(file.with_suffix(".html").as_uri())
@@ -149,6 +149,7 @@ def test_the_page_shows_source_as_text_and_the_writes_of_a_field(file, page):  #
     assert page.locator(".row.writes").count() == 0
 
 
+@pytest.mark.release
 def test_a_simulation_traces_each_step_once(monkeypatch):
     traced = []
     monkeypatch.setattr(positions, "code_of_step", lambda *step: traced.append(step) or ())

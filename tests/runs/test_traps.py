@@ -130,6 +130,7 @@ def test_a_state_blocked_only_by_a_bound_is_not_a_trap() -> None:
         assert why.endswith(": after step 2 a node is blocked only by a bound of the scope")
 
 
+@pytest.mark.release
 def test_a_suspected_trap_is_labelled_and_checked_again() -> None:
     """A bound cuts off the endless elections that follow the crash of Bully's candidate."""
     model = find("bully:WaitsForDead")

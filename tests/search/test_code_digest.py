@@ -52,6 +52,7 @@ def test_different_code_has_different_digests():
     assert len({code_digest(source) for source in sources}) == len(sources)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "digest", [RAFT_0_2_0, RAFT_0_5_0, code_digest(RAFT), checkpoints.digest_of_0_5_0(RAFT)]
 )
@@ -68,6 +69,7 @@ def test_a_checkpoint_from_before_the_correction_of_check_quorum_is_outdated(raf
     assert resumes(code_digest(RAFT), check_quorum="True")
 
 
+@pytest.mark.release
 def test_an_edit_recorded_as_having_the_same_transitions_resumes(raft_file, monkeypatch):
     digests = copy.deepcopy(checkpoints._released_digests())
     monkeypatch.setattr(checkpoints, "_released_digests", lambda: digests)

@@ -63,6 +63,7 @@ class Failover(sb.Protocol):
         return sb.Outcome(evolve(s, leads=is_willing))
 
 
+@pytest.mark.ci
 @ENGINES
 @MODES
 @pytest.mark.parametrize("timing", ["synchronous", "asynchronous"])
@@ -71,6 +72,7 @@ def test_the_heartbeat_of_a_dead_leader_ends(engine, crash_mode, timing):
     sb.check(Failover(), restarts=1, **scope).assert_holds()
 
 
+@pytest.mark.ci
 @ENGINES
 @MODES
 @pytest.mark.parametrize("patience", [-1, 2])
@@ -79,6 +81,7 @@ def test_the_runs_after_the_last_heartbeat_are_checked(engine, crash_mode, patie
     assert report.traces["the_backup_takes_over"].trap.loop is None
 
 
+@pytest.mark.ci
 @ENGINES
 def test_a_clean_crash_still_loses_no_message(engine):
     model = Failover(needs_heartbeat=True)
@@ -86,6 +89,7 @@ def test_a_clean_crash_still_loses_no_message(engine):
     assert sb.check(model, engine=engine, crash_mode="abrupt").verdict == "violated"
 
 
+@pytest.mark.ci
 @ENGINES
 @MODES
 def test_a_leader_that_keeps_returning_may_be_heard_forever(engine, crash_mode):

@@ -157,6 +157,7 @@ class First(Steady):
         return next(iter(s.heard)).number if s.heard else s.x + 1
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "name"),
     [
@@ -329,6 +330,7 @@ def test_a_search_that_is_led_astray_is_the_fault_of_the_model(
         said(Steady())
 
 
+@pytest.mark.release
 def test_thousands_of_beginnings_are_not_asked_for_over_and_over() -> None:
     asked = []
 

@@ -61,6 +61,7 @@ def test_a_draw_that_would_cause_bias_is_repeated() -> None:
     ]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("n", [1, 2, 3, 7, 100])
 def test_each_choice_comes_as_often_as_any_other(n: int) -> None:
     """Within five standard deviations."""

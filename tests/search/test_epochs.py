@@ -25,6 +25,7 @@ def test_epochs_are_ordered_by_round_and_owner():
         Epoch() + 1
 
 
+@pytest.mark.release
 def test_a_candidate_that_counts_an_old_vote_is_found():
     @frozen
     class CountsOldVotes(RaftElection):
@@ -120,6 +121,7 @@ def test_the_spread_is_a_bound_that_proves_no_liveness():
 FORMATS = ("svg", "dot", "html", "mmd", "txt", "json", "trace")
 
 
+@pytest.mark.release
 def test_every_format_shows_the_cycle_and_the_trace_replays(tmp_path, capsys):
     files = {suffix: tmp_path / f"votes.{suffix}" for suffix in FORMATS}
     command = "check raft-election --set timeouts=any --property a_leader_is_eventually_elected"
@@ -141,7 +143,7 @@ def test_a_stored_cycle_that_is_unfair_does_not_replay(tmp_path, capsys):
     assert "unfair" in "".join(capsys.readouterr())
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "model", [BullyElection(), PaxosElection(), RaftElection(timeouts="any")], ids=repr
 )

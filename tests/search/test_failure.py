@@ -148,7 +148,6 @@ def compare(
     assert tables == reference
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("many", iterations(FEW, release=50, soak=500))
 def test_both_engines_fail_alike(many: int) -> None:
     drawn_from(
@@ -310,7 +309,6 @@ def mute(text: str) -> tuple[tuple[str, str], ...]:
     return tuple((old, new.replace("{}", text)) for old, new in MUTE)
 
 
-@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("changes", "steps", "what", "kind"),
     [

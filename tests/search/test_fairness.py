@@ -64,7 +64,7 @@ def redirecting(fairness="weak", may_stop=False, must_stop=False):
     return Redirects()
 
 
-@pytest.mark.release(ci=7)
+@pytest.mark.release
 @pytest.mark.parametrize("fairness", ["weak", "strong"])
 @pytest.mark.parametrize("may_stop", [False, True])
 def test_a_message_loop_starves_synchronous_timers(decide, fairness, may_stop):
@@ -75,6 +75,7 @@ def test_a_message_loop_starves_synchronous_timers(decide, fairness, may_stop):
     assert decide(redirecting(fairness, must_stop=True), timing="synchronous").verdict == "holds"
 
 
+@pytest.mark.release
 def test_a_timer_that_can_fire_again_and_again_is_not_starved_by_another(decide):
     @frozen
     class Beats(Pair):
@@ -93,7 +94,7 @@ def test_a_timer_that_can_fire_again_and_again_is_not_starved_by_another(decide)
     assert decide(Beats(), timing="synchronous").verdict == "holds"
 
 
-@pytest.mark.release(ci=8)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("unanswered", "verdict"),
     [
@@ -119,6 +120,7 @@ def test_every_reply_to_a_poll_may_be_lost(decide, unanswered, verdict, fairness
     assert decide(Polls(), drops=2).verdict == "holds"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("own", "other", "verdict"), [("none", "weak", "violated"), ("weak", "none", "holds")]
 )
@@ -140,6 +142,7 @@ def test_classes_with_one_name_keep_their_own_fairness(decide, own, other, verdi
     assert decide(Namesakes()).verdict == verdict
 
 
+@pytest.mark.release
 def test_the_role_of_the_receiver_chooses_the_fairness(decide):
     @frozen
     class Sleeper:
@@ -174,12 +177,14 @@ class Commands(Pair):
         return Outcome(evolve(s, done=True) if msg.text == "finish" else evolve(s, mode=msg.text))
 
 
+@pytest.mark.release
 def test_no_message_starves_behind_others_of_its_class(decide, monkeypatch):
     assert decide(Commands()).verdict == "holds"
     monkeypatch.setattr(fair_cycles, "MOST_LABELS", 1)
     assert decide(Commands()).verdict == "holds"
 
 
+@pytest.mark.release
 def test_a_lasso_names_the_message_that_a_shared_condition_starves(decide):
     @frozen
     class Grouped(Commands):

@@ -135,6 +135,7 @@ def compare(model: Any, environment: Any, workers: int, symmetry: bool) -> None:
         state = after
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("many", iterations(30, soak=300))
 def test_both_engines_find_the_existing_livelocks(many: int) -> None:
     models = st.builds(Wander, seed=NUMBERS)
@@ -166,7 +167,7 @@ def expected_verdict(model, environment, is_true):
     return "undetermined" if {False, True} in values else "holds"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_a_property_holds_only_if_it_is_true_wherever_a_run_can_end(engine) -> None:
     def is_not_two(views):

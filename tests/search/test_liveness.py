@@ -100,6 +100,7 @@ def test_a_step_that_changes_nothing_does_not_satisfy_a_condition(decide):
     assert decide(graph(step=("weak", "00 09"))).verdict == "holds"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("edges", ["09 01 93 13", "01 09 13 93", "09 91 01 12 21"])
 def test_a_violation_survives_a_join_with_a_path_through_the_goal(decide, edges):
     """Stateright; with two workers, TLC 971"""
@@ -213,7 +214,7 @@ class Leaves(Token):
         return Outcome(evolve(s, at=9))
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize("options", [{"symmetry": True}, {"reduce": True}, {"search": "dfs"}])
 def test_symmetry_neither_hides_nor_invents_a_violation(decide, options):
     """TLC 59, 644"""

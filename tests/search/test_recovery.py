@@ -191,6 +191,7 @@ def agree(
         assert_agreement(question)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("many", iterations(40, soak=1000))
 def test_both_engines_say_the_same(many: int) -> None:
     goals = st.lists(GOALS, min_size=1, max_size=2, unique_by=lambda prop: prop.name)
@@ -201,6 +202,7 @@ def test_both_engines_say_the_same(many: int) -> None:
     )  # fmt: skip
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("many", iterations(40, soak=1000))
 def test_the_rules_on_the_whole_graph(many: int) -> None:
     SEEN.clear()
@@ -409,6 +411,7 @@ def bounded(self: System, state: ClusterState, limited: bool = True, **options: 
     return unaided(self, state, **options)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("wrong", [lossy, faulty, bounded])
 def test_a_wrong_rule_is_caught(wrong: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(System, "fault_free_steps", wrong)

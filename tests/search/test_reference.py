@@ -136,6 +136,7 @@ def test_a_state_expanded_again_has_its_transitions_counted_once() -> None:
     assert len(monitor.steps) == len(set(monitor.steps)) == 6
 
 
+@pytest.mark.ci
 def test_a_random_graph_within_a_bound_is_the_same_in_both_searches() -> None:
     random = Random(7)
     for _ in range(50):

@@ -67,12 +67,12 @@ def few_free_renamings(monkeypatch):
     monkeypatch.setattr(renaming_cost, "FREE_RENAMINGS", 100)
 
 
+@pytest.mark.release
 def test_a_small_search_keeps_its_symmetry(command):
     report = command.json("check", MODEL, "--reduce")
     assert (report["verdict"], report["symmetry"]) == ("holds", True)
 
 
-@pytest.mark.ci
 @pytest.mark.usefixtures("few_free_renamings")
 def test_a_costly_symmetry_is_dropped_and_the_report_says_so(command):
     assert command("check", MODEL, "--reduce") == 0
@@ -80,7 +80,7 @@ def test_a_costly_symmetry_is_dropped_and_the_report_says_so(command):
     assert "reductions: dead-messages, deferred-replies" in command.out
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.usefixtures("few_free_renamings")
 def test_a_symmetry_that_the_user_has_named_is_kept(command):
     report = command.json("check", MODEL, "--reduce", "--symmetry")

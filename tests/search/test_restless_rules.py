@@ -121,6 +121,7 @@ class Constrained(Endless):
         return nodes[0].missed < 3
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("model", [Endless, Constrained])
 @pytest.mark.parametrize("patience", [1, 10], ids=["within", "beyond"])
@@ -133,6 +134,7 @@ def test_a_bound_hides_no_second_leader(engine, model, patience, then, verdict):
     assert bool(report.report.shown) == (verdict == "undetermined")
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize(
     "options", [{"search": "dfs"}, {"drops": "unlimited"}], ids=["dfs", "unlimited"]
@@ -141,12 +143,14 @@ def test_every_search_looks_beyond_a_limit(engine, options):
     assert sb.check(Endless(), engine=engine, **options).verdict == "undetermined"
 
 
+@pytest.mark.ci
 @engines
 def test_each_state_in_which_it_is_never_true_needs_a_witness(engine, monkeypatch):
     monkeypatch.setattr("splitbrain.search.progress.settling.MAX_SAMPLED_FAILURES", 0)
     assert sb.check(Endless(), engine=engine).verdict == "undetermined"
 
 
+@pytest.mark.ci
 @engines
 def test_an_exception_beyond_a_limit_does_not_end_a_run_well(engine):
     class Raising(Endless):
@@ -165,6 +169,7 @@ class AlsoLimited(Counting):
         return sb.Outcome(evolve(s, missed=2))
 
 
+@pytest.mark.ci
 @engines
 def test_an_unrelated_limit_hides_no_cycle_with_a_second_leader(engine, monkeypatch):
     monkeypatch.setattr("splitbrain.search.progress.settling.MAX_SAMPLED_FAILURES", 0)
@@ -198,6 +203,7 @@ class WithEpochs(sb.Protocol):
         return sb.Outcome(evolve(s, term=s.term.next()) if is_behind else s)
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize(
     ("raises_terms", "verdict"),
@@ -223,7 +229,7 @@ def test_an_unfinished_analysis_is_no_pass(engine, error, monkeypatch):
     assert "were not judged" in report.report.results[0].reason
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 @pytest.mark.parametrize("then", ["stay", "flap"])
 def test_the_run_to_a_limit_replays(command, tmp_path, suffix, then):
@@ -233,7 +239,7 @@ def test_the_run_to_a_limit_replays(command, tmp_path, suffix, then):
     assert command("replay", path, "--model", model) == 0
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 def test_its_stored_run_replays_only_on_the_faulty_model(command, tmp_path, suffix):
     path = tmp_path / f"run{suffix}"
@@ -258,7 +264,7 @@ def test_a_deep_check_finds_it():
     assert report.grades["partitions"] == "bug"
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("model", "then", "verdict"),
     [

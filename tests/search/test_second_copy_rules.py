@@ -109,6 +109,7 @@ def test_a_property_of_the_messages_sees_all_that_was_sent():
     assert [*report.traces] == GOALS
 
 
+@pytest.mark.ci
 def test_a_pass_has_the_counts_and_the_limits_of_the_first_search(command):
     model = (f"{__file__}:Handover", "--set=saves_job=true", "--property=ends_served")
     assert command.json("check", *model, "--crash-mode=fading")["distinct"] > 24
@@ -118,6 +119,7 @@ def test_a_pass_has_the_counts_and_the_limits_of_the_first_search(command):
     assert "crash_mode" not in report["scope"]
 
 
+@pytest.mark.ci
 def test_an_unfinished_second_search_is_no_pass(monkeypatch):
     clock = Clock(monkeypatch)
 
@@ -144,6 +146,7 @@ def test_a_continuation_with_a_last_copy_replays(command, tmp_path, goal):
     assert command("replay", run, "--model", model) == 0
 
 
+@pytest.mark.ci
 def test_a_sender_may_stay_down_although_restarts_are_unlimited():
     scope = {"crashes": "unlimited", "restarts": "unlimited", "properties": ["ends_served"]}
     assert sb.check(Handover(), **scope).verdict == "violated"
@@ -155,6 +158,7 @@ def test_the_report_names_the_second_search(command):
     assert command.out.count("for ends_served, again with --crash-mode fading") == 1
 
 
+@pytest.mark.ci
 def test_a_continuation_with_the_options_of_its_check_keeps_the_last_copy(command, tmp_path):
     options = (f"{__file__}:Handover", "--property=ends_served", "--crash-mode=clean")
     run = tmp_path / "run.trace"
@@ -222,6 +226,7 @@ class SilentlyForgetful(Forgetful):
         return sb.Outcome(evolve(s, has_job=True))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("reduce", [False, True])
 @pytest.mark.parametrize("model", [Forgetful(), Forgetful(remedy="reminds"), SilentlyForgetful()])
 def test_a_second_copy_with_an_effect_is_noticed(model, reduce):
@@ -245,6 +250,7 @@ def second_searches(monkeypatch):
     return states
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "options", [{"engine": "reference"}, {"engine": "table"}, {"reduce": True}]
 )
@@ -258,6 +264,7 @@ def test_no_second_search_follows_if_no_receiver_can_restart(second_searches):
     assert not second_searches
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("links", ["auto", "reliable"])
 def test_the_receiver_of_a_last_copy_may_use_the_only_crash(links):
     report = sb.check(Handover(), crashes=1, links=links, properties=["ends_served"])
@@ -287,6 +294,7 @@ def test_lossy_links_do_not_stand_in_if_a_loss_waits_for_the_detector():
     assert sb.check(Watching(), **scope).verdict == "violated"
 
 
+@pytest.mark.ci
 def test_a_second_search_follows_if_an_outage_can_lose_a_reply(second_searches):
     model = Forgetful(remedy="needless")
     sb.check(model, restarts=1, links="lossy").assert_holds()
@@ -331,6 +339,7 @@ def test_a_new_reply_to_the_dead_sender_needs_no_second_search(second_searches):
     assert not second_searches
 
 
+@pytest.mark.ci
 def test_a_new_message_to_another_node_needs_a_second_search():
     assert sb.check(Complaining(listener=2), properties=[keeps_its_job]).verdict == "violated"
 
@@ -357,6 +366,7 @@ class Heard(Complaining):
         return sb.Outcome(evolve(s, saved_job=True))
 
 
+@pytest.mark.ci
 def test_a_new_reply_matters_if_a_running_sender_has_last_copies():
     scope = {"crashes": {"n2": 1}, "properties": [sender_learns_of_the_loss]}
     sb.check(Heard(), **scope).assert_holds()

@@ -57,6 +57,7 @@ def early(monkeypatch):
     monkeypatch.setattr(schedule, "projected", lambda totals: float("inf"))
 
 
+@pytest.mark.release
 def test_walks_find_a_violation_that_the_search_would_find_late(early):
     reports = [
         check(unsafe(engine="reference")),
@@ -92,8 +93,8 @@ def own_walks(monkeypatch):
     return numbers
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("states", [None, 200])
+@pytest.mark.release
+@pytest.mark.parametrize("states", [pytest.param(None, marks=pytest.mark.ci), 200])
 def test_walks_that_overlap_the_next_level_give_the_same_result(
     early, delegating, own_walks, states
 ):
@@ -104,7 +105,7 @@ def test_walks_that_overlap_the_next_level_give_the_same_result(
     assert found(report) == found(check(plan))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "code",
     [None, "pass", "import time; time.sleep(3600)"],
@@ -119,6 +120,7 @@ def test_the_check_takes_the_walks_of_a_failed_process(early, delegating, monkey
     assert found(check(plan.searched(workers=2))) == found(check(plan))
 
 
+@pytest.mark.release
 def test_the_searches_of_a_check_take_each_walk_once(early, own_walks, monkeypatch):
     monkeypatch.setattr(schedule, "STATES_PER_STEP", 10)
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 100)
@@ -143,7 +145,7 @@ def all_is_well(views: object) -> bool:
     return True
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_a_violation_in_a_walk_ends_the_search_though_other_properties_are_open(
     early, monkeypatch, engine
@@ -168,6 +170,7 @@ def test_a_search_that_finds_it_itself_shows_a_shortest_run(early, monkeypatch):
     assert len(broken.run) - 1 == DEPTH
 
 
+@pytest.mark.release
 def test_walks_change_nothing_where_everything_is_searched(request):
     protocol = find("elasticsearch").build({"nodes": 2, "minimum_master_nodes": 2})
     plan = attrs.evolve(unsafe(engine="table"), protocol=protocol)
@@ -221,11 +224,13 @@ def test_a_reduced_search_is_accompanied_too(early, reductions):
     assert "dead-messages" in report.reductions
 
 
+@pytest.mark.release
 def test_a_plain_check_of_a_large_cluster_finds_a_deep_bug():
     report = check(plan_of("paxos/own-value-beats-accepted", 7)[0])
     assert (report.verdict, [*report.exploration.walked]) == ("violated", ["agreement"])
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["random", "dfs"])
 def test_a_run_is_shortened_to_one_that_breaks_the_same(search: str) -> None:
     report = check(unsafe(search=search, engine="reference", limits=Limits(walks=200)))

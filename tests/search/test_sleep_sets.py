@@ -83,6 +83,7 @@ def compare_in_reference(protocol: Any, world: Environment, until: Until) -> Non
     assert answer(question, sleep_sets=True)[:2] == answer(question, sleep_sets=False)[:2]
 
 
+@pytest.mark.release
 @MANY
 def test_the_reference_explorer_finds_the_same(many: int) -> None:
     drawn_from(many, compare_in_reference, drawn(), WORLDS, UNTIL)
@@ -100,6 +101,7 @@ def compare_engines(
     assert slept == answer(question, sleep_sets=True)[2]
 
 
+@pytest.mark.release
 @MANY
 def test_the_same_steps_sleep_in_both_engines(many: int) -> None:
     capacities = st.sampled_from((NORMAL, TINY))

@@ -38,7 +38,7 @@ def test_a_trace_ends_with_the_violating_one_of_two_symmetric_successors(engine)
     assert check(Overtaking(), engine=engine, symmetry=True).verdict.name == "VIOLATED"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @engines
 def test_a_step_that_only_flushes_is_symmetric(engine):
     faults = {"requests": 0, "crashes": 1, "restarts": 1, "storage": "write-back"}

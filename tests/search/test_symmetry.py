@@ -113,6 +113,7 @@ def test_interchangeable_counters_are_a_multiset(nodes: int, most: int) -> None:
     symmetry.verify(monitor)
 
 
+@pytest.mark.ci
 def test_only_the_processes_of_a_group_are_interchangeable() -> None:
     @frozen
     class Two(Ticker):
@@ -151,7 +152,7 @@ SYSTEMS = [
 ]
 
 
-@pytest.mark.release(readme=3, ci=13)
+@pytest.mark.ci
 @pytest.mark.parametrize(("model", "environment"), SYSTEMS)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_keys_are_equal_just_for_states_of_one_orbit(
@@ -173,6 +174,7 @@ def test_keys_are_equal_just_for_states_of_one_orbit(
     symmetry.verify(monitor)
 
 
+@pytest.mark.ci
 def test_runs_under_symmetry_are_real() -> None:
     @invariant()
     def all_low(views: Any) -> bool:
@@ -198,6 +200,7 @@ def test_runs_under_symmetry_are_real() -> None:
             assert move in system.successors(before)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("model", [RaftElection(max_term=1), TwoPhase(nodes=3)])
 def test_the_models_of_the_peers_earn_their_claim(model: Any) -> None:
     exploration, symmetry, monitor = searched(model, model.environment, model.promises())
@@ -234,13 +237,14 @@ def test_a_model_that_claims_nothing() -> None:
         Symmetry(System(Ticker(), Environment()))
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("table", [False, True])
 def test_twelve_processes_need_no_enumeration_of_permutations(table) -> None:
     exploration, _, _ = searched(Tickers(nodes=12, most=2), table=table)
     assert exploration.counts.distinct == 91  # multisets of 12 out of 3 values
 
 
+@pytest.mark.ci
 def test_a_handler_that_compares_ids() -> None:
     @frozen
     class Bully(Tickers):
@@ -291,6 +295,7 @@ def test_a_guard_a_limit_a_message_and_a_report_that_single_out_an_id() -> None:
     assert "suspect, with " in refused(Report(), environment=environment)
 
 
+@pytest.mark.ci
 def test_the_recipients_of_a_handler_may_not_depend_on_the_id() -> None:
     def told(choose: Any) -> str:
         @frozen
@@ -306,6 +311,7 @@ def test_the_recipients_of_a_handler_may_not_depend_on_the_id() -> None:
     assert "send, with " in told(lambda self, s: self.others(s)[(s.id == N1) :])
 
 
+@pytest.mark.ci
 def test_a_choice_of_initial_states_that_depends_on_the_id() -> None:
     @frozen
     class Head(Tickers):
@@ -317,6 +323,7 @@ def test_a_choice_of_initial_states_that_depends_on_the_id() -> None:
     assert "the initial state of n1 does not commute" in refused(Head())
 
 
+@pytest.mark.ci
 def test_an_answer_that_depends_on_the_id() -> None:
     @frozen
     class Poll(Tickers):
@@ -398,7 +405,7 @@ class Pointing(Protocol):
         return tuple(Outcome(Pointer(s.id, other)) for other in self.others(s))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("table", [False, True])
 def test_ties_between_processes_that_are_not_twins(table) -> None:
     """The orbits are the mappings of n unlabelled points to themselves."""
@@ -411,7 +418,7 @@ def test_ties_between_processes_that_are_not_twins(table) -> None:
     assert searched(model, table=table)[0].counts.distinct == len(orbits)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_every_renaming_of_every_call_is_verified() -> None:
     @invariant()
     def fair(views: Any) -> bool:
@@ -432,6 +439,7 @@ def test_every_renaming_of_every_call_is_verified() -> None:
     assert "property idle, on " in refused(model, idle)
 
 
+@pytest.mark.ci
 def test_renaming_twice_gives_the_interned_value():
     """The parts of an unflushed state are renamed without being interned."""
     model = RaftElection()

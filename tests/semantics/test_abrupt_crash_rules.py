@@ -42,6 +42,7 @@ def states(report):
     return report.report.exploration.counts.distinct
 
 
+@pytest.mark.ci
 @ENGINES
 @NETWORKS
 def test_a_write_can_lack_its_message(engine, network):
@@ -52,6 +53,7 @@ def test_a_write_can_lack_its_message(engine, network):
     assert "--crash-mode abrupt" in conditions(clean)
 
 
+@pytest.mark.ci
 @ENGINES
 @pytest.mark.parametrize("links", ["auto", "lossy"])
 def test_a_quick_restart_loses_a_message_without_a_report(engine, links):
@@ -60,11 +62,13 @@ def test_a_quick_restart_loses_a_message_without_a_report(engine, links):
     assert "suspect" not in run
 
 
+@pytest.mark.ci
 def test_a_partition_still_waits_for_the_reports():
     scope = {"links": "lossy", "detector": "perfect", "crashes": 1, "partitions": 1}
     abrupt(Reconnecting, **scope).assert_holds()
 
 
+@pytest.mark.ci
 @ENGINES
 @pytest.mark.parametrize("restarts", [0, 1])
 def test_reliable_links_lose_only_what_a_node_has_sent_that_never_returns(engine, restarts):
@@ -79,6 +83,7 @@ def test_a_goal_that_counts_on_a_restart_ignores_a_node_that_never_returns(engin
     assert abrupt(Atomic, all_can_arrive, engine=engine, **SENDER).verdict == "violated"
 
 
+@pytest.mark.ci
 def test_a_rollout_stops_its_nodes_cleanly():
     abrupt(Stream, rollouts=1, crashes=1).assert_holds()
 
@@ -90,6 +95,7 @@ def test_a_crashed_sender_leaves_no_gap_in_a_channel(engine):
     assert "at once, or none" in conditions(report)
 
 
+@pytest.mark.ci
 @ENGINES
 def test_a_set_network_still_loses_single_messages_to_a_crashed_receiver(engine):
     """Lossy links find this, so abrupt crashes must not take only whole channels here."""
@@ -108,10 +114,12 @@ def test_a_set_network_still_loses_single_messages_to_a_crashed_receiver(engine)
     assert report.verdict == "violated"
 
 
+@pytest.mark.ci
 def test_an_invariant_sees_the_gap_that_a_restart_leaves_in_a_channel():
     assert abrupt(Stream, "no_gap", network="fifo", **RECEIVER).verdict == "violated"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("network", "restarts"), [("bag", 1), ("set", 1), ("fifo", 0)])
 def test_a_search_does_not_grow_if_a_loss_cannot_matter(network, restarts):
     scope = {"network": network, "crashes": 1, "restarts": restarts}
@@ -120,6 +128,7 @@ def test_a_search_does_not_grow_if_a_loss_cannot_matter(network, restarts):
     assert "--crash-mode" not in conditions(clean)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("verdict", ["holds", "violated"])
 def test_either_verdict_says_that_the_detector_is_off(verdict):
     scope = {"properties": ["all_arrive" if verdict == "holds" else "no_gap"], "crashes": 1}
@@ -187,6 +196,7 @@ class Labelled(Stream):
     crash_mode = "abrupt"
 
 
+@pytest.mark.ci
 def test_a_crash_mode_outside_the_environment_is_refused():
     with pytest.raises(ModelError, match=r"Labelled\.crash_mode"):
         sb.check(Labelled(), **SENDER)

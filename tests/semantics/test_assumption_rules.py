@@ -96,6 +96,7 @@ def kinds(simulation):
     return {step.kind for step in simulation.enabled()}
 
 
+@pytest.mark.ci
 @engines
 def test_failures_in_turn_are_checked_but_not_at_once(engine):
     scope = {"crashes": 2, "restarts": 2, "engine": engine}
@@ -106,6 +107,7 @@ def test_failures_in_turn_are_checked_but_not_at_once(engine):
     assert report.distinct > sb.check(Assuming(), **scope | {"crashes": 1}).distinct
 
 
+@pytest.mark.ci
 @engines
 def test_a_handler_that_breaks_it_is_not_refused(engine):
     assert sb.check(Forgetting(), crashes=1, engine=engine).verdict == "violated"
@@ -202,6 +204,7 @@ def test_a_subclass_can_turn_a_bound_into_an_assumption():
     assert "within the bound" not in conditions(report)
 
 
+@pytest.mark.ci
 def test_a_run_within_the_bounds_gets_no_such_remark():
     bounded = assuming(lambda self, world: len(world.down) < 3, decorator=sb.bound)
     report = sb.check(bounded(), properties=[value_survives], crashes=2)
@@ -245,7 +248,7 @@ def test_a_pass_names_the_faults_that_never_happen(engine):
     assert "crashes and false suspicions: none happens" in conditions(report)
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("row", ["suspicions", "crashes"])
 def test_the_row_of_a_fault_that_never_happens_is_vacuous(row):
     grades = sb.deep_check(Trusting(), partitions=0, workers=1).grades

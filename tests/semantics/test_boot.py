@@ -57,6 +57,7 @@ def nothing_rests(views: Any) -> bool:
 FAULTS = {"crashes": 2, "restarts": 1}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("storage", ["write-through", "write-back"])
 def test_a_crash_resets_volatile_fields_to_their_initial_values(storage: Any) -> None:
     system = System(Named(), world(storage=storage, **FAULTS))

@@ -75,6 +75,7 @@ def answer(*properties: Property, **parameters: Any) -> dict[str, Any]:
     return assert_agreement(Question(Counting(**parameters), world(), properties, until="explored"))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("most", [0, 1, 3, 6])
 def test_states_beyond_are_counted_and_not_gone_on_from(most: int) -> None:
     """The sum of two counters is at most one more: so many pairs have it, and none of these goes on."""
@@ -112,6 +113,7 @@ class Telling(Counting):
         return len(messages) < 2
 
 
+@pytest.mark.ci
 def test_states_may_be_as_large_as_any() -> None:
     """With twelve processes there are 132 channels, for which no four words of a row are enough."""
     question = Question(Telling(nodes=12), world(), (), until="explored", limits=Limits(states=600))
@@ -129,6 +131,7 @@ class OneMore(Counting):
         return max(view.count for view in views) < 2 and not world.down
 
 
+@pytest.mark.ci
 def test_an_override_decides_whether_it_is_still_a_bound() -> None:
     found = assert_agreement(Question(OneMore(), world(), (), until="explored"))
     assert (found["distinct"], found["bounded"]) == (8, 4)
@@ -151,6 +154,7 @@ class Tossed(Counting):
         return random() < 0.5
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("engine", ["reference", "table"])
 @pytest.mark.parametrize(
     ("model", "error", "message"),
@@ -228,6 +232,7 @@ class Once(Round):
         return Outcome(evolve(s, count=s.count + 1))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("model", "most", "verdict"),
     [

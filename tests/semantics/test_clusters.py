@@ -75,6 +75,7 @@ def question(model: Protocol, **budget: int) -> Question:
     return Question(model, Environment(budget=Budget(**budget)), (), until="explored")
 
 
+@pytest.mark.ci
 def test_only_clusters_that_are_given_are_begun_with() -> None:
     # Six orders. n1 counts and sends two tokens; each of the others takes its own, and sends one more.
     asked = question(Ranks())

@@ -120,6 +120,7 @@ def test_it_is_documented_and_has_a_row_in_deep_checks(fault):
     assert has_row or not fault.is_harmful, "add a row to checker/deep/faults.py"
 
 
+@pytest.mark.ci
 @every_fault
 def test_the_reference_engine_takes_it(fault):
     assert spends(check(fault, engine="reference"), fault), f"no step spends {fault.budget}"
@@ -198,6 +199,7 @@ def test_a_digest_omits_a_later_field_that_has_its_default(monkeypatch):
     assert repr(sb.Budget(pauses=1)) == "Budget(crashes=0, pauses=1)"
 
 
+@pytest.mark.ci
 def test_the_text_of_the_default_fault_model_has_not_changed():
     """The `verified` digests of all catalogues depend on it."""
     assert repr(sb.Environment()) == (

@@ -110,7 +110,7 @@ def test_no_flush_helps_a_disk_that_fails() -> None:
     assert not any("flush n1" in enabled(system, state) for state in stuck)
 
 
-@pytest.mark.ci(readme=4)
+@pytest.mark.ci
 @pytest.mark.parametrize("storage", ["write-through", "write-back"])
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize(

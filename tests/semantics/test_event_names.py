@@ -38,13 +38,14 @@ def started(views):
     return any(view.term for view in views)
 
 
+@pytest.mark.ci
 @engines
 def test_a_timer_named_heal_ends_no_partition(engine):
     report = check(named("heal", properties=(level,)), engine=engine, heal="never")
     assert report.verdict.name == "VACUOUS"
 
 
-@pytest.mark.release(readme=3, ci=13)
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("prop", [low, rising, started], ids=lambda prop: prop.name)
 @pytest.mark.parametrize("decorator", [timeout, request])
@@ -70,6 +71,7 @@ def test_a_name_is_qualified_only_if_the_scope_has_both_events():
     assert hunt.report.handlers == (["tick", "crash (timeout)"], [])
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", ["deliver", "timeout"])
 def test_an_error_names_a_timer_that_is_named_like_a_kind(name):
     failure = check(named(name, term=lambda: 1 // 0)).report.exploration.failure
@@ -110,6 +112,7 @@ class Crashing(Counting):
 """
 
 
+@pytest.mark.ci
 def test_a_stored_trace_distinguishes_a_crash_from_a_timer(command, tmp_path):
     model, trace = tmp_path / "crashing.py", tmp_path / "run.trace"
     model.write_text(CRASHING)

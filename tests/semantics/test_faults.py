@@ -119,6 +119,7 @@ def test_losses(kind: Any, n: int, d: int) -> None:
     assert size(Sender(messages=n, alike=True), world(kind, drops=d)) == with_drops(n, d)
 
 
+@pytest.mark.ci
 def test_losses_are_spent_only_where_they_change_something() -> None:
     """Rule 7: where nobody asks for rest, in an asynchronous bag a lost message is a late one."""
     toy = Sender(messages=4, alike=True)
@@ -288,6 +289,7 @@ def test_no_fault_happens_without_budget_and_all_spend_one(fault: str, kind: str
 # -- a fault more ----------------------------------------------------------------------------------
 
 
+@pytest.mark.ci
 def test_both_engines_take_a_new_step_of_the_fault_model(monkeypatch: pytest.MonkeyPatch) -> None:
     """A host is suspended, and all processes with it. Nothing but `World.changes` knows of that."""
     usual = World.changes

@@ -103,6 +103,7 @@ def anything(views):
     return True
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("odd", IDS, ids=str)
 @pytest.mark.parametrize("name", METHODS)
 def test_an_asymmetric_method_gets_the_plain_verdict(name, odd):
@@ -137,6 +138,7 @@ def test_every_other_method_is_called_through_the_gate(name):
     assert set(gates) <= set(system.model_cache.calls)
 
 
+@pytest.mark.ci
 def test_confirmation_repeats_exits_on_failed_disk():
     calls = count()
     model = type("Variant", (Base,), {"exits_on_failed_disk": lambda self, id: next(calls) < 2})

@@ -166,6 +166,7 @@ def ran(model: Protocol) -> str:
     return ""
 
 
+@pytest.mark.ci
 def test_a_handler_is_run_twice_at_first_and_then_now_and_then() -> None:
     """Of 200 runs the first 100, and those whose number 16 divides: 112, 128, ..., 192."""
 
@@ -214,6 +215,7 @@ def test_a_handler_that_mutates_is_found_out_at_any_run(at: int) -> None:
     assert "Model.tick mutates the local state" in ran(Model())
 
 
+@pytest.mark.ci
 def test_a_bound_is_asked_only_where_the_rule_lets_the_handler_fire() -> None:
     """So a limit may count on what the guard has made sure of."""
 

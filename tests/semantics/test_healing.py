@@ -106,7 +106,7 @@ def verdicts(model, **options):
     return [*sb.check(model, go_on=True, **options).verdicts.values()]
 
 
-@pytest.mark.ci(readme=3)
+@pytest.mark.ci
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize(
     ("model", "heal", "expected"),
@@ -121,7 +121,7 @@ def test_verdicts(model, heal, expected, engine):
     assert verdicts(model(2), heal=heal, engine=engine) == expected
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(("heal", "found"), [("any", 2), ("at-rest", 1), ("never", 0)])
 @pytest.mark.parametrize("search", ["hunt", "random", "dfs"])
 def test_other_searches(search, heal, found):
@@ -130,6 +130,7 @@ def test_other_searches(search, heal, found):
     assert verdicts(Pair(2), heal=heal, walks=walks, **options).count("violated") == found
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("drops", "verdict"), [(1, "holds"), (2, "violated")])
 def test_a_lost_message_does_not_prevent_quiescence(drops, verdict):
     options = {"heal": "at-rest", "drops": drops, "properties": ("never_reconnects",)}
@@ -162,7 +163,7 @@ def test_digests_of_the_fault_model_change_only_with_another_rule():
     assert repr(NeverHeals.environment).endswith("gate='started', heal='never')")
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", ["trace", "itf.json", "txt", "svg", "dot", "html", "mmd"])
 def test_every_output_names_the_rule(command, tmp_path, suffix):
     file = tmp_path / f"run.{suffix}"
@@ -174,7 +175,7 @@ def test_every_output_names_the_rule(command, tmp_path, suffix):
         assert command("replay", file) == 0
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_checkpoint_belongs_to_its_rule(command, tmp_path):
     check = "check", "elasticsearch", "--set", "minimum_master_nodes=2"
     assert command(*check, "--heal", "at-rest", "--max-states", 300, "--checkpoint", tmp_path) == 20
@@ -194,7 +195,7 @@ def test_bad_options(command, options, message):
     assert message in command.err
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("examples", iterations(20, soak=300))
 def test_the_engines_agree(examples):
     @settings(SOME, max_examples=examples)

@@ -113,7 +113,7 @@ def nobody_is_thanked_twice(views: Any) -> bool:
     return not all(view.thanks for view in views)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_take_steps_of_two(search: Any) -> None:
     """Also where a step puts the baton out of reach, and where the search looks for states at rest."""
@@ -211,7 +211,7 @@ def test_a_step_of_many_changes_all_reachable_processes() -> None:
     assert [local.holds for local in state.locals] == [False, False, True]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_take_steps_of_many(search: Any) -> None:
     for environment in (
@@ -226,6 +226,7 @@ def test_both_engines_take_steps_of_many(search: Any) -> None:
             assert_agreement(asked)
 
 
+@pytest.mark.ci
 def test_a_step_of_many_leads_to_the_goal_in_both_engines() -> None:
     """The model has no meeting, so nothing else says that a step may change other processes."""
 

@@ -35,7 +35,7 @@ def chosen(net: Network, flight: Flight, at: int) -> Envelope | None:
     return ready[at % len(ready)] if ready else None
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @given(OPS)
 def test_a_bag_is_a_counter(ops: Ops) -> None:
     net, flight, naive = network("bag"), NOTHING, Counter[Envelope]()
@@ -57,7 +57,7 @@ def test_a_bag_is_a_counter(ops: Ops) -> None:
         assert list(flight) == sorted(flight, key=net.key)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @given(OPS)
 def test_a_set_keeps_all_sent_messages(ops: Ops) -> None:
     net, flight, naive = network("set"), NOTHING, set[Envelope]()
@@ -100,6 +100,7 @@ def test_a_fifo_network_is_a_queue_for_each_channel(ops: Ops) -> None:
         assert list(net.deliverable(flight)) == [queue[0] for queue in queues]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", ["bag", "set"])
 @given(st.permutations([Envelope(N1, N2, 1), Envelope(N1, N2, 2), Envelope(N2, N3, 1)]))
 def test_unordered_networks_forget_the_order_of_sending(

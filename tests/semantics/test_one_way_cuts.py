@@ -100,6 +100,7 @@ def verdict(model, prop, engine="reference", cuts="one-way", **scope):
     return str(report.verdict)
 
 
+@pytest.mark.ci
 @ENGINES
 def test_a_request_can_arrive_without_its_reply(engine):
     assert verdict(handshake(None), marked_together, engine) == "violated"
@@ -114,7 +115,7 @@ def test_a_lost_reply_changes_only_the_peer():
     assert [local.marked for local in sim.state.locals] == [False, True]
 
 
-@pytest.mark.ci(readme=6)
+@pytest.mark.ci
 @ENGINES
 @pytest.mark.parametrize(
     ("model", "notices", "only_deaf"),
@@ -177,7 +178,7 @@ class Linked(Raft):
     properties = (a_leader_hears_a_majority,)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("pre_vote", [False, True])
 def test_only_check_quorum_replaces_a_leader_that_receives_nothing(pre_vote):
     scope = {"cuts": "into", "detector": "perfect", "requests": 0}

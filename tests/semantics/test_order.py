@@ -100,7 +100,7 @@ def printed() -> str:
     return "\n".join(lines)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_same_run_under_every_hash_seed() -> None:
     """Rule 6: the same counts, runs and order of successors."""
     outputs = {

@@ -40,6 +40,7 @@ def kinds(report):
     return [step.action.kind for step in trace.steps[1:]]
 
 
+@pytest.mark.ci
 @ENGINES
 @pytest.mark.parametrize(
     "scope", [RESTART, {"rollouts": 1}, CUT | {"network": "fifo"}, CUT | {"network": "set"}]
@@ -51,10 +52,12 @@ def test_an_outage_loses_a_message_only_on_lossy_links(engine, scope):
     assert "--links lossy" in conditions(plain)
 
 
+@pytest.mark.ci
 def test_neither_a_pause_nor_the_crash_of_the_sender_loses_a_message():
     lossy(Stream, pauses=1, crashes={"n1": 1}, restarts=1).assert_holds()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("network", ["bag", "set"])
 def test_a_search_does_not_grow_if_a_loss_cannot_matter(network):
     scope = RESTART | {"network": network, "detector": "perfect"}
@@ -63,6 +66,7 @@ def test_a_search_does_not_grow_if_a_loss_cannot_matter(network):
     assert "--links" not in conditions(plain)
 
 
+@pytest.mark.ci
 @ENGINES
 def test_a_channel_has_a_gap_unless_a_detector_closes_it(engine):
     assert lossy(Stream, "no_gap", engine=engine, network="fifo", **CUT).verdict == "violated"
@@ -78,6 +82,7 @@ def test_a_channel_loses_its_oldest_message_first():
     assert loss.is_external
 
 
+@pytest.mark.ci
 @ENGINES
 @pytest.mark.parametrize("network", ["bag", "fifo"])
 @pytest.mark.parametrize(("outage", "reports"), [(RESTART, 1), (CUT, 2)])
@@ -108,6 +113,7 @@ class Registering(Stream):
         return sb.Outcome(s, registry=evolve(registry, suspects=1))
 
 
+@pytest.mark.ci
 @ENGINES
 def test_a_report_may_change_only_a_component(engine):
     run = kinds(lossy(Registering, engine=engine, **CONNECTION, **RESTART))
@@ -121,6 +127,7 @@ def test_reports_that_never_end_give_no_pass(engine):
         lossy(Restless, engine=engine, **CONNECTION, **RESTART).assert_holds()
 
 
+@pytest.mark.ci
 @ENGINES
 @pytest.mark.parametrize("kind", [sb.eventually_always, sb.recoverable])
 def test_a_loss_prevents_progress(engine, kind):
@@ -133,6 +140,7 @@ def test_a_loss_prevents_progress(engine, kind):
     assert "message-lost" in kinds(lossy(Progressing, engine=engine, **RESTART))
 
 
+@pytest.mark.ci
 @ENGINES
 def test_a_possible_loss_is_no_livelock(engine):
     """A loss makes the timer resend, but the state before the loss is quiescent."""
@@ -184,7 +192,7 @@ def test_a_reduced_run_loses_the_dead_message_ahead_too(detector):
     assert "dead-messages" in report.report.reductions
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("search", ["hunt", "random"])
 @pytest.mark.parametrize("network", ["bag", "fifo", "set"])
 def test_walks_lose_messages(search, network):
@@ -199,7 +207,7 @@ def test_a_diagram_shows_every_message_of_a_closed_channel_as_lost():
     assert "n1 → n2 Number(value 1), and 1 more" in trace_text(trace)
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.ci
 @pytest.mark.parametrize("suffix", [".trace", ".itf.json"])
 @pytest.mark.parametrize("option", ["--network=bag", "--network=fifo", "--property=no_gap"])
 def test_a_stored_run_replays(command, tmp_path, suffix, option):

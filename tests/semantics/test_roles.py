@@ -72,7 +72,7 @@ def test_a_process_whose_role_has_no_handler_of_restart_just_comes_back() -> Non
     assert after(system, "crash client1", "restart client1").locals == start.locals
 
 
-@pytest.mark.release(readme=2, ci=5)
+@pytest.mark.ci
 @pytest.mark.parametrize("by", ["timeout", "request", "poll"])
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("storage", ["write-through", "write-back"])
@@ -82,6 +82,7 @@ def test_both_engines_agree(by: str, symmetry: bool, storage: Any) -> None:
     assert_agreement(Question(Desk(by=by), world, (), symmetry=symmetry, until="explored"))
 
 
+@pytest.mark.ci
 def test_a_message_to_a_role_without_a_handler_suggests_the_handler() -> None:
     @frozen
     class Astray(Desk):

@@ -88,7 +88,7 @@ def verdicts(model, **options):
     return [*map(str, report.verdicts.values())]
 
 
-@pytest.mark.release(readme=1, ci=6)
+@pytest.mark.ci
 @ENGINES
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("model", [Joining(), Leaving()])
@@ -99,6 +99,7 @@ def test_only_the_gate_keeps_a_majority(model, engine, symmetry):
     assert verdicts(model, rollouts=2, gate="rejoined", **options) == ["holds", "violated", "holds"]
 
 
+@pytest.mark.ci
 @ENGINES
 def test_number_of_states(engine):
     # One state for each set of restarted processes, and three for each way to extend such a set.

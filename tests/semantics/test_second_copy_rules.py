@@ -61,6 +61,7 @@ class Queue(sb.Protocol):
         return sb.Outcome(evolve(s, is_queued=False, is_done=True))
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize(
     "scope", [REBOOT, REBOOT | {"crash_mode": "abrupt"}, {"rollouts": 1}], ids=str
@@ -70,6 +71,7 @@ def test_reliable_links_do_not_resend_what_has_arrived(engine, scope):
     assert sb.check(Queue(acknowledges_early=False), engine=engine, **scope).verdict == "holds"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("scope", [REBOOT, {"rollouts": 1}], ids=str)
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 def test_that_run_replays(command, tmp_path, suffix, scope):
@@ -78,7 +80,7 @@ def test_that_run_replays(command, tmp_path, suffix, scope):
     assert command("replay", path, "--model", f"{__file__}:Queue") == 0
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(("is_early", "verdict"), [(True, "violated"), (False, "passed")])
 def test_a_deep_check_finds_that_run(is_early, verdict):
     model = Queue(acknowledges_early=is_early)
@@ -121,6 +123,7 @@ class Rally(sb.Protocol):
         return sb.Outcome(evolve(s, side=msg.side))
 
 
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("crash_mode", ["auto", "abrupt"])
 def test_a_cycle_of_live_deliveries_beside_a_dead_node_is_fair(engine, crash_mode):

@@ -40,7 +40,7 @@ def selecting(ahead):
     return type("Variant", (Selecting,), {"ahead": ahead})
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("options", [{}, {"symmetry": True}, {"drops": 1, "crashes": 1}])
 def test_a_selection_gives_the_same_search(engine, options):
@@ -65,6 +65,7 @@ def test_the_table_has_one_entry_for_each_combination_of_selected_parts(monkeypa
     assert replies == {False}
 
 
+@pytest.mark.ci
 @engines
 def test_symmetry_is_verified_for_a_selection(engine):
     model = selecting(lambda self, s, peer, term: False if peer > s.id else None)()
@@ -104,6 +105,7 @@ def test_a_subclass_must_assign_a_selection_that_is_not_inherited():
     assert selection(base) == ""
 
 
+@pytest.mark.ci
 def test_a_poll_of_a_subclass_keeps_the_selection_that_it_names():
     base = selecting(not_inherited(lambda self, s, peer, term: None))
     base.ahead.__name__ = "ahead"

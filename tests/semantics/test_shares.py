@@ -96,7 +96,7 @@ def test_a_message_to_a_node_that_never_restarts_is_discarded() -> None:
     assert len(after(system, "ask client1", "Ask server1", "crash client1").flight) == 1
 
 
-@pytest.mark.release(readme=1, ci=4)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "budget",
     [
@@ -127,7 +127,7 @@ def test_invalid_shares_are_refused() -> None:
     refused("drops: .* is not a non-negative integer", drops={"server": 1})
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_command_line_takes_them(command: Command) -> None:
     model = "two-phase-commit"
     found = command.json("check", model, "--nodes", 2, "--crashes", "tm=1", "--restarts", "tm=1")
@@ -139,6 +139,7 @@ def test_the_command_line_takes_them(command: Command) -> None:
     assert command("check", model, "--crashes", "often") == 2
 
 
+@pytest.mark.ci
 def test_budgets_are_spent_in_every_order() -> None:
     """Three processes; each role may fall once: one, or one of each."""
     system = System(Desk(by=""), Environment(budget=Budget(crashes={"server": 1, "client": 1})))

@@ -205,6 +205,7 @@ def test_volatile_fields_need_no_flush(m: int) -> None:
         assert ways[0] == ways[1]
 
 
+@pytest.mark.ci
 def test_a_pending_flush_is_not_rest() -> None:
     system = System(Ticker(most=1, on_disk=True, ends=True), world(storage="write-back"))
     assert not system.at_rest(after(system, "tick n1"))
@@ -230,7 +231,7 @@ def verdict(sync: bool, storage: Any, **more: Any) -> Any:
     return check(Plan(model, protocol, environment, Office.properties, request))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_promise_may_overtake_the_flush(symmetry: bool) -> None:
     assert verdict(True, "write-back", symmetry=symmetry).verdict is Verdict.HOLDS
@@ -241,12 +242,14 @@ def test_a_promise_may_overtake_the_flush(symmetry: bool) -> None:
     assert sorted(names) == ["Promise", "crash", "promise"]
 
 
+@pytest.mark.ci
 def test_where_everything_is_synced_nothing_is_new() -> None:
     through, back = (verdict(True, s).exploration.counts for s in ("write-through", "write-back"))
     back.coverage.pop("flush")
     assert through == back
 
 
+@pytest.mark.ci
 def test_orbits_are_counted_exactly() -> None:
     """Two clerks with 6 pairs of memory and disk each, and nothing else: 36 states, 21 orbits."""
 
@@ -262,7 +265,7 @@ def test_orbits_are_counted_exactly() -> None:
         assert report.exploration.counts.distinct == expected
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("sync", [False, True])
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_agree(sync: bool, search: Any) -> None:
@@ -271,7 +274,7 @@ def test_both_engines_agree(sync: bool, search: Any) -> None:
         assert_agreement(attrs.evolve(asked, until=until))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @settings(max_examples=10)
 @given(st.integers(0, 2**16), st.sampled_from(("bag", "set", "fifo")), st.booleans(), st.booleans())
 def test_both_engines_agree_at_random(
@@ -295,6 +298,7 @@ def test_a_trace_shows_the_old_values_on_disk() -> None:
     assert replayed(trace, Model("office", Office)).ok
 
 
+@pytest.mark.ci
 def test_a_picture_shows_the_storage_only_if_it_is_not_the_default() -> None:
     report = verdict(False, "write-back")
     trace = record(report, report.results[0])
@@ -317,6 +321,7 @@ def test_a_trace_of_another_storage_does_not_replay() -> None:
     assert not replayed(through, Model("office", Office)).ok
 
 
+@pytest.mark.ci
 def test_write_through_is_the_default_and_is_not_shown() -> None:
     assert Environment().storage == "write-through"
     report = verdict(False, "write-through")
@@ -324,7 +329,7 @@ def test_write_through_is_the_default_and_is_not_shown() -> None:
     assert "still on disk" not in Recorder(report.system, ()).state(state).processes["n1"]
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_command_line_takes_it(capsys: pytest.CaptureFixture[str]) -> None:
     command = Command(capsys)
     vote = "examples/majority_vote.py:MajorityVote"

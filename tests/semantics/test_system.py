@@ -292,6 +292,7 @@ def test_a_report_that_is_due_is_unrest() -> None:
     assert system.at_rest(after(system, "crash n2", "suspect n1"))
 
 
+@pytest.mark.ci
 def test_a_poll_that_would_change_something_is_unrest() -> None:
     system = System(Asker(), world())
     assert not system.at_rest(after(system))

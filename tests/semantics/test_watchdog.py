@@ -97,7 +97,7 @@ def checked(where: str, *properties: Property, number: int = 0, **more: Any) -> 
     return check(Plan(Model("s", Sleeper), protocol, Environment(), properties, request))
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("engine", ["reference", "table"])
 @pytest.mark.parametrize("where", ["handler", "view", "property"])
 def test_a_function_that_never_returns_is_ended_and_named(engine: Any, where: str) -> None:
@@ -112,12 +112,13 @@ def test_a_function_that_never_returns_is_ended_and_named(engine: Any, where: st
     assert report.results[0].run is not None and len(report.results[0].run) == 4
 
 
+@pytest.mark.ci
 def test_the_growth_diagnosis_does_not_wait_for_a_hanging_handler() -> None:
     """After an incomplete search, the model is called again to find unbounded fields."""
     assert growing(System(Sleeper(where="handler"), Environment())) == ()
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_a_signal_ends_a_function_that_never_returns(number: signal.Signals) -> None:
     before = signal.getsignal(number)
@@ -162,6 +163,7 @@ def test_a_limit_on_states_holds_within_one_state() -> None:
     assert (exploration.counts.distinct, exploration.stopped) == (50, StopReason("states", 50))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("limits", [Limits(seconds=0.5), Limits(memory=1)], ids=["time", "memory"])
 def test_limits_apply_while_one_state_is_expanded(limits: Limits, clock: Clock) -> None:
     clock.step, calls = 0.01, count()

@@ -20,6 +20,7 @@ from splitbrain.properties.election import terms_never_fall
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.checkpoints.policy import REVISION
 from tests.support.counting import engines
+from tests.tiers.markers import marked
 
 IDS = sb.ids("n", 2)
 
@@ -241,29 +242,32 @@ def assert_same_verdicts(kind, seeds):
     return verdicts
 
 
-@pytest.mark.release(readme=1, ci=3)
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.release
+@pytest.mark.parametrize("kind", marked(KINDS, ci=["invariant", "step", "infinitely_often"]))
 def test_generated_properties(kind):
     assert_same_verdicts(kind, range(3))
 
 
+@pytest.mark.ci
 def test_the_table_engine_notices_a_read_that_evades_its_recording():
     prop = sb.invariant()(claim(lambda views: not any(map(STYLES["bypass"], views))))
     assert outcome(prop, engine="table") == outcome(prop, engine="reference") == ("violated", 4)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_some_generated_invariants():
     assert len(assert_same_verdicts("invariant", range(3, 50))) > 1
 
 
-@pytest.mark.release("five seconds", cases=4)
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "kind", marked(KINDS, release=["invariant", "at_rest", "eventually", "leads_to"])
+)
 def test_many_generated_properties(kind):
     assert len(assert_same_verdicts(kind, range(3, 200))) > 1
 
 
-@pytest.mark.ci(readme=8)
+@pytest.mark.ci
 @pytest.mark.parametrize("fields", [["term"], None])
 @pytest.mark.parametrize("style", STYLES)
 def test_each_use_of_a_view(style, fields):
@@ -273,7 +277,7 @@ def test_each_use_of_a_view(style, fields):
     assert outcome(prop, view)[0] == "violated"
 
 
-@pytest.mark.ci(readme=5)
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize("fields", [["term"], None])
 @pytest.mark.parametrize("change", CHANGES)
@@ -302,6 +306,7 @@ def test_deferred_replies_begin_again():
     assert outcome(prop, reduce=["deferred-replies"], network="set")[0] == "violated"
 
 
+@pytest.mark.ci
 def test_a_renamed_call_that_reads_more_is_verified_on_all_views():
     def n2_is_not_alone(views):
         """Only a renaming of the stored states reads `value`."""
@@ -330,6 +335,7 @@ def test_a_declared_computed_attribute_is_complete():
     assert "__getattribute__" not in vars(Node)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("is_wrapped", [False, True])
 def test_a_users_fields_on_a_shipped_function_are_not_trusted(is_wrapped):
     function = terms_never_fall.function
@@ -339,6 +345,7 @@ def test_a_users_fields_on_a_shipped_function_are_not_trusted(is_wrapped):
     assert outcome(prop, lambda s: LeaderView(id=s.id, term=-s.term))[0] == "violated"
 
 
+@pytest.mark.ci
 def test_a_simulation_and_a_hunt_see_an_undeclared_field():
     prop = sb.invariant(over="process", fields=["term"])(claim(lambda view: view.value < 2))
     simulation = Simulation(model(prop))

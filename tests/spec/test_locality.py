@@ -16,6 +16,7 @@ def documented(function):
     return function
 
 
+@pytest.mark.ci
 @engines
 def test_a_local_property_is_evaluated_per_pair_of_projections(engine):
     seen = set()
@@ -30,7 +31,7 @@ def test_a_local_property_is_evaluated_per_pair_of_projections(engine):
     assert len(seen) == 4 * 3 * 3**2
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.ci
 @engines
 @pytest.mark.parametrize(
     "peek",
@@ -58,6 +59,7 @@ def test_the_function_still_takes_the_whole_cluster():
     assert "n2 goes back" in terms_never_fall.function(before=views, after=fallen)
 
 
+@pytest.mark.ci
 @engines
 def test_a_view_keeps_its_class_when_one_property_calls_another(engine):
     @invariant(fields=["term"])

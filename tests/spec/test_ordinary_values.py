@@ -113,7 +113,7 @@ def test_a_subclass_of_the_mapping_is_refused():
         Interned()(type("Own", (FrozenDict,), {})())
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_symmetry_counts_the_orbits(engine):
     plain = check(Gossip(), properties=[truthful], engine=engine)
@@ -143,7 +143,7 @@ def test_a_default_does_not_stand_in_for_a_withheld_field():
     assert Peer.spoke is False
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("name", ["run.trace", "run.itf.json"])
 def test_a_counterexample_replays(command, tmp_path, name):
     assert command("check", gossip.__file__, "--out", tmp_path / name) == 12

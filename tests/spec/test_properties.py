@@ -435,6 +435,7 @@ def test_one_search_decides_each_property_once_and_by_its_own_run() -> None:
     assert set(monitor.decided) == set(lengths)
 
 
+@pytest.mark.ci
 def test_requests_can_break_a_property() -> None:
     @invariant()
     def empty(views: Views) -> bool:

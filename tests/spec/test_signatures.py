@@ -102,7 +102,6 @@ ODD = [
 ]
 
 
-@pytest.mark.ci(readme=8)
 @pytest.mark.parametrize(("right", "wrong", "message"), SLIPS)
 def test_a_wrong_signature_is_reported_at_load_time(
     command: Command, tmp_path: Path, right: str, wrong: str, message: str
@@ -129,7 +128,6 @@ from splitbrain.spec.properties import history, invariant, reachable, step
 class Ring("""
 
 
-@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     ("declared", "message"),
     [
@@ -176,12 +174,12 @@ def test_properties_must_be_a_tuple(command: Command, tmp_path: Path) -> None:
     assert "Ring lists the property one_leader twice" in command.err
 
 
+@pytest.mark.ci
 def test_the_installed_models_can_be_called() -> None:
     for model in installed():
         check_signatures(model.protocol)
 
 
-@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(("right", "wrong", "message"), ODD)
 def test_a_malformed_model_is_not_an_internal_error(
     command: Command, tmp_path: Path, right: str, wrong: str, message: str

@@ -2,6 +2,8 @@
 
 import ast
 
+import pytest
+
 from splitbrain import FrozenDict
 from tests.support.places import ROOT
 from tests.types import idioms
@@ -9,6 +11,7 @@ from tests.types import idioms
 STUBS = sorted(ROOT.glob("properties/views/*.pyi"))
 
 
+@pytest.mark.ci
 def test_the_annotated_models_run():
     idioms.check_models()
 
@@ -33,6 +36,7 @@ def declarations(path):
     }
 
 
+@pytest.mark.ci
 def test_the_stubs_of_the_views_have_their_fields():
     assert STUBS
     for stub in STUBS:

@@ -74,7 +74,7 @@ VALUES = st.recursive(
 RENAMINGS = st.permutations(IDS).map(lambda image: dict(zip(IDS, image, strict=True)))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @given(st.lists(VALUES, max_size=8))
 @example([True, 1, Level.HIGH])
 @example(["red", Word.RED, Color.RED])
@@ -108,7 +108,7 @@ def test_the_order_agrees_with_equality(a: Any, b: Any) -> None:
     assert (order_key(a) == order_key(b)) == same(a, b) == (typed(a) == typed(b))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @given(st.lists(VALUES, max_size=6))
 def test_the_order_is_total(values: list[Any]) -> None:
     """Any two keys can be compared, so any order of arrival gives the same line."""
@@ -136,7 +136,7 @@ def test_classes_of_the_same_name_in_different_files_are_distinct() -> None:
     assert order_key(here(1)) != order_key(there(1))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_order_of_a_set_does_not_depend_on_hashing() -> None:
     code = (
         "from splitbrain.spec.values import Id, order_key\n"
@@ -165,7 +165,7 @@ def test_renaming_twice_is_renaming_by_the_composition(
     assert rename(rename(value, p), q) == rename(value, composed)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @given(VALUES, RENAMINGS)
 def test_renaming_has_a_unit_and_inverses(value: Any, p: dict[Id, Id]) -> None:
     assert rename(value, {}) == rename(value, {id: id for id in IDS}) == value

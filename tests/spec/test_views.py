@@ -110,6 +110,7 @@ def test_the_dependencies_of_a_property_also_require_views() -> None:
     assert "needs a ReadView" in refused(Shown, linearizable_reads)
 
 
+@pytest.mark.ci
 def test_a_property_can_take_local_states_a_base_view_or_any_type() -> None:
     @invariant()
     def of_nodes(views: Sequence[Node]) -> bool:

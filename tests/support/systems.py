@@ -26,9 +26,8 @@ CORPUS_MARKS = (pytest.mark.release, _SKIP_WITHOUT_CORPUS)
 
 
 def needs_corpus(test):
-    """Mark a test whose cases all read the optional corpus. CI runs one of them if it is present."""
-    one_case_in_ci = pytest.mark.release(ci=1)
-    return one_case_in_ci(_SKIP_WITHOUT_CORPUS(test))
+    """Mark a test whose cases all read the optional corpus."""
+    return pytest.mark.release(_SKIP_WITHOUT_CORPUS(test))
 
 
 def write(folder: Path, files: dict[str, str]) -> Path:

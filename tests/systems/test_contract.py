@@ -4,6 +4,7 @@ import os
 import pickle
 import shlex
 from importlib.metadata import entry_points
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -22,6 +23,7 @@ from splitbrain.failures.jobs import option_text
 from splitbrain.failures.preparation import prepare
 from splitbrain.failures.searcher import Searcher
 from tests.support.systems import audited, judged
+from tests.tiers.markers import marked
 
 HERE = Path(__file__).parent
 ENTRY_POINTS = entry_points(group="splitbrain.systems")
@@ -59,7 +61,7 @@ def test_each_system_has_contract_deployments(name):
         assert any(folder.startswith(wanted) for folder in present), wanted
 
 
-@pytest.mark.release(ci=14)
+@pytest.mark.release
 @pytest.mark.parametrize("folder", cases(""))
 def test_checks_are_plain_data_and_cover_every_cell(folder):
     for check in cluster_in(folder).checks:
@@ -76,7 +78,7 @@ def test_checks_are_plain_data_and_cover_every_cell(folder):
             assert covered >= {(row, q) for row in rows - {"host-down"} for q in QUESTIONS}
 
 
-@pytest.mark.release(ci=9)
+@pytest.mark.release
 @pytest.mark.parametrize("folder", cases("recommended-3"))
 def test_unknown_input_on_one_node_prevents_a_verdict(folder):
     target = cluster_in(folder).target
@@ -88,7 +90,6 @@ def test_unknown_input_on_one_node_prevents_a_verdict(folder):
     assert (judgement.exit_code, judgement.place) == (10, last.place)
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("folder", cases("recommended", quick=lambda f: f.name == "recommended-3"))
 def test_recommended_deployment_passes(folder):
     judgement = judged(cluster_in(folder))
@@ -97,18 +98,24 @@ def test_recommended_deployment_passes(folder):
     assert "holds" in statuses and statuses <= {"holds", "known limit", "not applicable"}
 
 
-@pytest.mark.release(
-    "five seconds",
-    cases=4,
-    soak=["consul/recommended-3", "kafka/recommended-3", "redis/recommended-3"],
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "folder",
+    marked(
+        cases("recommended-3"),
+        release=[
+            "elasticsearch/recommended-3",
+            "etcd/recommended-3",
+            "redis/recommended-3-cluster",
+        ],
+    ),
 )
-@pytest.mark.parametrize("folder", cases("recommended-3"))
 def test_deep_table_of_recommended_deployment_is_decided(folder):
     judgement = judged(cluster_in(folder), deep=True)
     assert judgement.exit_code == 0, judgement.headline
 
 
-@pytest.mark.release(ci=7)
+@pytest.mark.release
 @pytest.mark.parametrize("folder", cases("recommended"))
 def test_recommended_deployment_survives_two_voters_down_from_five(folder):
     for check in cluster_in(folder).checks:
@@ -122,27 +129,16 @@ def test_recommended_deployment_survives_two_voters_down_from_five(folder):
                 assert cell.status in ("holds", "known limit"), cell
 
 
-@pytest.mark.release(
-    ci=1,
-    cases=3,
-    soak=[
-        "etcd-node-down",
-        "consul-two-down",
-        "kafka-node-down",
-        "kafka-two-down",
-        "redis-two-down",
-    ],
-)
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("name", "row"),
-    [
-        ("mongodb", "startup"),
-        *(
-            pytest.param(name, row, marks=pytest.mark.release)
-            for name in ("etcd", "mongodb", "consul", "kafka", "redis")
-            for row in ("node-down", TWO_DOWN)
-        ),
-    ],
+    marked(
+        [
+            ("mongodb", "startup"),
+            *product(("etcd", "mongodb", "consul", "kafka", "redis"), ("node-down", TWO_DOWN)),
+        ],
+        release=[("mongodb", "startup"), ("etcd", TWO_DOWN), ("mongodb", TWO_DOWN)],
+    ),
 )
 def test_deep_searches_five_voters_as_five_with_the_reduced_verdicts(name, row):
     checks = cluster_in(HERE / name / "contract/recommended-5").checks
@@ -156,15 +152,13 @@ def test_deep_searches_five_voters_as_five_with_the_reduced_verdicts(name, row):
     assert real.notes[0] == f"searched at the real size: {row}"
 
 
-@pytest.mark.release(
-    "five seconds", soak=["elasticsearch/contract/recommended-5", "consul/contract/recommended-5"]
-)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "folder",
     [
-        "elasticsearch/contract/recommended-5",
+        pytest.param("elasticsearch/contract/recommended-5", marks=pytest.mark.soak),
         "elasticsearch/contract/recommended-5-zen2",
-        "consul/contract/recommended-5",
+        pytest.param("consul/contract/recommended-5", marks=pytest.mark.soak),
     ],
 )
 def test_deep_partitions_five_voters_without_healing(folder):
@@ -178,7 +172,7 @@ def test_deep_partitions_five_voters_without_healing(folder):
     assert all(word in real.cells[0].job.command for word in ("--nodes 5", "--heal never"))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("folder", cases(*QUESTIONS))
 def test_column_is_violated_and_the_advice_works(folder, command):
     prepared = cluster_in(folder)

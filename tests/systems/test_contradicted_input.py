@@ -50,6 +50,7 @@ def test_a_warning_contradicts_only_its_own_column(tmp_path, name, text, denied)
     assert {q for finding in check.spec.diagnostics for q in denied_questions(finding)} == denied
 
 
+@pytest.mark.release
 def test_a_contradicted_column_is_undetermined_until_the_warning_is_accepted(command, tmp_path):
     write(tmp_path, {"elasticsearch.yml": LOOPBACK})
     assert command("audit", tmp_path, "--jobs", 1) == 20
@@ -229,6 +230,7 @@ def test_a_redis_replica_is_counted_once_with_and_without_its_run_id(tmp_path, o
     assert "shows 1 instance," in only_cluster(tmp_path, {"out.txt": text}).problems[0].message
 
 
+@pytest.mark.release
 def test_an_etcd_member_with_two_urls_hides_no_missing_member(tmp_path):
     listed = "{0}2345678, started, e{0}, http://e{0}:2380, http://e{0}:2379, false\n"
     status = "{}:2379, {}2345678, 3.6.9, 20 kB, {}, false, 2, 9, 9, \n"

@@ -82,7 +82,6 @@ def availability(judgement):
     return {cell.scenario: cell.label for cell in cells if cell.question == "availability"}
 
 
-@pytest.mark.release(ci=38)
 @pytest.mark.parametrize("name", DAMAGED)
 def test_real_damage_is_found(name):
     rule, phrase, changes = DAMAGED[name]
@@ -257,7 +256,7 @@ def test_a_saved_nodes_conf_shows_no_outage(tmp_path):
     assert not row_of(tmp_path, text).checks[0].spec.health
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "label"),
     [
@@ -299,7 +298,6 @@ def test_a_piped_outage_is_an_error_in_every_mode(command, monkeypatch):
     assert command("check", "kafka", "--config", path, "--crashes", 0, "--workers", 1) == 20
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("name", "down"), [("etcd-two-down-table", "n4=1,n5=1"), ("etcd-one-down-stdout", "n5=1")]
 )

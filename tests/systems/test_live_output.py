@@ -17,7 +17,7 @@ from tests.systems.etcd.etcd_servers import Members, free_ports
 from tests.systems.live_servers import cli, kill, run, start, until
 from tests.systems.replies import STATES, state_of
 
-pytestmark = pytest.mark.release("server")
+pytestmark = pytest.mark.release
 JARS = os.environ.get("CLASSPATH", "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar")
 
 

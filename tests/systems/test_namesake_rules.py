@@ -78,6 +78,7 @@ def test_a_chosen_name_or_a_larger_size_shows_one_cluster(tmp_path, files_of, ch
     assert sizes(tmp_path, files_of, **changes) == [6]
 
 
+@pytest.mark.ci
 def test_nodes_without_a_bootstrap_list_wait_for_those_with_one(tmp_path):
     def files_of(host, peers):
         initial = names(EAST) if host in EAST else []
@@ -86,6 +87,7 @@ def test_nodes_without_a_bootstrap_list_wait_for_those_with_one(tmp_path):
     assert sizes(tmp_path, files_of) == [6]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("joins", [[WEST[0], EAST[0]], ["consul.example.net"], ["provider=aws"]])
 def test_a_join_that_may_reach_the_other_group_keeps_one_cluster(tmp_path, joins):
     def files_of(host, peers):
@@ -105,6 +107,7 @@ def elasticsearch_service(side):
     return {"image": "elasticsearch:7.17.28", "environment": environment}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("service_of", [consul_service, elasticsearch_service])
 def test_complete_groups_in_one_project_are_two_clusters(tmp_path, service_of):
     services = {own: service_of(s) | {"hostname": own} for s in ("abc", "xyz") for own in s}

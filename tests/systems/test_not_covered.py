@@ -22,7 +22,7 @@ def test_a_model_without_a_reader_is_named(tmp_path, command, service, advice):
     assert command.out.count(advice) == 1
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("gate", ["started", "rejoined"])
 def test_a_rollout_that_does_not_wait_has_a_remark(tmp_path, command, gate):
     members = "".join(f"{n * 8}, started, e{n}, http://e{n}:2380, , false\n" for n in "12")

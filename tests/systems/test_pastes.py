@@ -68,7 +68,7 @@ def result(path, text, named=True):
     return re.sub(rf"(?:line=|column=|{path.name}:)\d+", "", repr(found))
 
 
-@pytest.mark.release(ci=1, cases=15)
+@pytest.mark.release
 @pytest.mark.parametrize("sample", SAMPLES, ids=lambda path: path.stem)
 def test_no_wrapping_changes_the_result(tmp_path, sample):
     text, path = sample.read_text(encoding="utf-8"), tmp_path / "out"

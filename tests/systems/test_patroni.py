@@ -82,9 +82,14 @@ def test_a_value_that_the_model_cannot_take_gives_no_verdict(texts, message):
         spec_of(*texts)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
-    ("extra", "code"), [("", 0), ("tags: {nofailover: false}", 0), ("tags: {nofailover: true}", 20)]
+    ("extra", "code"),
+    [
+        pytest.param("", 0, marks=pytest.mark.ci),
+        ("tags: {nofailover: false}", 0),
+        ("tags: {nofailover: true}", 20),
+    ],
 )
 def test_a_setting_that_is_not_modelled_prevents_holds(command, extra, code):
     write(Path(), {"a.yml": FILE + extra})

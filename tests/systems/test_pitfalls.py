@@ -6,6 +6,7 @@ import pytest
 
 from tests.support.systems import audited, write
 from tests.systems.pitfalls import CASES, fabric_kafka
+from tests.tiers.markers import marked
 
 
 def findings(folder, files):
@@ -15,8 +16,18 @@ def findings(folder, files):
     return [f"{d.severity}: {d.message}" for d in found]
 
 
-@pytest.mark.release(ci=9)
-@pytest.mark.parametrize("expected", CASES)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "expected",
+    marked(
+        CASES,
+        ci=[
+            "warning: cluster.initial_master_nodes lists only this node",
+            "warning: election-timeout differs between nodes (1000, 5000)",
+            "warning: the inter-broker listener is localhost",
+        ],
+    ),
+)
 def test_only_the_harmful_deployment_has_the_finding(tmp_path, expected):
     harmful, sound = CASES[expected]
     assert any(text.startswith(expected) for text in findings(tmp_path / "a", harmful))

@@ -182,7 +182,6 @@ EDITED = {
 }
 
 
-@pytest.mark.release(ci=41)
 @pytest.mark.parametrize("name", EDITED)
 def test_the_rules_apply_to_every_system(tmp_path, name):
     text, state = EDITED[name]
@@ -221,7 +220,7 @@ def test_healthy_output_without_settings_is_described_and_not_excluded(command):
     assert "1 master and 2 other instances" in command.out and "exclude" not in command.out
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("stalled", [False, True])
 def test_a_fix_must_not_block_the_writes_that_succeed_now(tmp_path, stalled):
     write(tmp_path, {"out.txt": STALE if stalled else real("mongodb-healthy")})

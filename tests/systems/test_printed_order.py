@@ -130,7 +130,7 @@ def assert_sound(report):
     assert_unsafe_is_established(report)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("name", sampled(FIXTURES))
 def test_the_advice_for_a_fixture_has_a_safe_order(name, tmp_path):
     for report in reports_of(FIXTURES[name], tmp_path):
@@ -168,7 +168,6 @@ SEQUENCES = {
 }
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", sampled(COMBINED))
 def test_combined_faults_get_their_sequence(name, tmp_path):
     (report,) = reports_of(COMBINED[name], tmp_path)
@@ -176,7 +175,6 @@ def test_combined_faults_get_their_sequence(name, tmp_path):
     assert_sound(report)
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("name", ["flag in mounted file without volume", "split without volume"])
 def test_every_format_has_the_same_order(name, tmp_path, capsys):
     (row,) = audited(write(tmp_path, COMBINED[name]))
@@ -206,6 +204,7 @@ def test_check_gives_the_order_of_the_audit_unless_options_select_one_search(tmp
     assert not re.search("First resolve|not yet", text)
 
 
+@pytest.mark.release
 def test_an_old_consul_in_which_every_cell_holds_has_no_caution(tmp_path):
     (report,) = reports_of(old_consul("v#"), tmp_path)
     assert [finding["rule"] for finding in report["findings"]] == ["consul/pre-vote"]
@@ -220,7 +219,6 @@ def test_a_write_concern_that_the_output_leaves_open_only_may_be_unsafe(tmp_path
     assert report["answer"].startswith("w majority: holds; w 1: violated")
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("files", "rule", "first"),
     [
@@ -257,7 +255,7 @@ TWO_VOTERS = """services:""" + "".join(
 )
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("text", "first"),
     [
@@ -277,6 +275,7 @@ def test_unsaved_data_is_named_also_if_no_cell_shows_it(text, first, tmp_path):
         assert sequence(report)[0] == [first]
 
 
+@pytest.mark.release
 def test_a_minimum_that_lets_an_empty_node_elect_itself_precedes_the_move(tmp_path):
     text = ZEN.replace("nodes=2", "nodes=1").replace("tmpfs", "x-tmpfs")
     (report,) = reports_of({"compose.yml": text}, tmp_path)
@@ -284,7 +283,7 @@ def test_a_minimum_that_lets_an_empty_node_elect_itself_precedes_the_move(tmp_pa
     assert_sound(report)
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.parametrize("release", ["4.4.5", "7.0.5"], ids=["error", "warning"])
 def test_unsaved_data_has_its_own_remedy_if_no_verified_fix_moves_it(release, tmp_path, capsys):
     values = f"architecture: replicaset\nimage: {{repository: bitnami/mongodb, tag: {release}}}\n"
@@ -300,7 +299,7 @@ def test_unsaved_data_has_its_own_remedy_if_no_verified_fix_moves_it(release, tm
     assert finding["fix"] in " ".join(capsys.readouterr().out.split())
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_pods_that_can_all_start_as_masters_may_be_split(tmp_path):
     values = "architecture: replication\nsentinel: {enabled: true}\n"
     values += "replica: {replicaCount: 3, podManagementPolicy: Parallel}\n"

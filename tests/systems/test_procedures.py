@@ -77,7 +77,6 @@ def changed_parameters(check):
     return changed
 
 
-@pytest.mark.release(ci=13)
 @pytest.mark.parametrize(
     "folder",
     sorted(ROOT.glob("tests/systems/*/contract/recommended-[35]*")),
@@ -176,6 +175,7 @@ def test_only_an_intact_cluster_in_the_tried_mode_gets_risky_steps(case, tmp_pat
         assert not has_steps(evolve(check, spec=evolve(check.spec, **change)), case.RULE)
 
 
+@pytest.mark.release
 @by_trial
 @pytest.mark.parametrize(
     "other", [{"release": "latest"}, {"release": "9.9"}, {"nodes": ("n1", "n2", "n3", "n4")}]

@@ -163,6 +163,7 @@ def test_a_second_monitor_without_replicas(tmp_path):
     assert [d.location.line for d in found] == [2, 2]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("image", "volumes", "lost"),
     [

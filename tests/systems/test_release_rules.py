@@ -16,6 +16,7 @@ FACTOR = "KAFKA_DEFAULT_REPLICATION_FACTOR"
 SHRINKS = "rocketmq/known-bugs"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("system", "known", "unknown"),
     [
@@ -45,6 +46,7 @@ def test_redis_and_valkey_have_their_own_series(tmp_path, image, is_unknown):
     assert bool(findings_of(rows, UNKNOWN_RELEASE)) == is_unknown
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("image", "is_unknown"),
     [
@@ -65,6 +67,7 @@ def test_redis_8_8_cannot_load_a_snapshot_of_8_10(tmp_path):
     assert "cannot load" in finding.message
 
 
+@pytest.mark.ci
 def test_redis_forgets_its_writes_if_it_preloads_a_file(tmp_path):
     files = redis("redis:8.10.0", "redis:8.10.0")
     files["m/redis.conf"] += "preload-file rdb:/backup/dump.rdb\n"
@@ -84,6 +87,7 @@ def replica_set(folder, *versions, options=""):
     return row
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("old", "new", "is_doubted"),
     [
@@ -129,6 +133,7 @@ def kraft(version, brokers, controllers):
     return services
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("version", "brokers", "controllers", "factors"),
     [
@@ -164,6 +169,7 @@ def controlled(version, settings=rocketmq.CONTROLLED):
     return rocketmq.compose(settings, settings, version=version, controller=rocketmq.CONTROLLER)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("version", "has_bug"), [("5.3.4", False), ("5.4.0", True)])
 def test_since_rocketmq_5_4_an_isolated_master_acknowledges_alone(tmp_path, version, has_bug):
     denials = [*map(denial_of, findings_of(audited(write(tmp_path, controlled(version))), SHRINKS))]
@@ -172,6 +178,7 @@ def test_since_rocketmq_5_4_an_isolated_master_acknowledges_alone(tmp_path, vers
         assert not any(denial.covers("node-down", question) for denial in denials)
 
 
+@pytest.mark.ci
 def test_one_upgraded_rocketmq_broker_has_the_bug(tmp_path):
     files = controlled("5.3.4")
     first, second, *rest = files["compose.yaml"].splitlines(keepends=True)

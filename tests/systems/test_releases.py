@@ -13,6 +13,7 @@ from tests.systems.redis_releases import NEWER, findings_of, redis
 from tests.systems.versions import running
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "system", sorted(p.parts[-3] for p in ROOT.glob("tests/systems/*/contract/recommended-3"))
 )
@@ -20,6 +21,7 @@ def test_every_system_reports_a_release_that_it_does_not_know(system):
     assert findings_of([running(system, "40.1.0")], UNKNOWN_RELEASE)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "is_newer"), [("3.9.99", False), ("3", False), ("3.10.0", True), ("4", True)]
 )

@@ -43,6 +43,7 @@ def test_a_bridged_zookeeper_cannot_bind_the_address_of_its_machine(tmp_path, ho
     assert FOREIGN in denying(tmp_path, zookeeper(host, id))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("host", "keys"),
     [
@@ -63,6 +64,7 @@ def test_server_zero_lists_no_other_as_a_wildcard(tmp_path):
     assert "network/wildcard-peer" in denying(tmp_path, files)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("host", ["192.168.1.1", "vm1.example.net", "app", "0.0.0.0"])
 @pytest.mark.parametrize(
     "service",
@@ -98,6 +100,7 @@ def test_consul_binds_no_host_name(tmp_path):
     assert "startup/invalid-address" in denying(tmp_path, files)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("old", "new", "version", "is_refused"),
     [
@@ -129,6 +132,7 @@ def test_a_myid_is_applied_to_the_settings_of_its_host(tmp_path):
     assert row.checks[0].spec.parameters["myids"].value == "1,2,2"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("myid", ["z{}/data/myid", "z{}/conf/myid"])
 def test_the_folder_of_a_listed_host_shows_that_two_ids_are_swapped(tmp_path, myid):
     files = {f"z{n}/conf/zoo.cfg": ZOO for n in "123"}

@@ -6,6 +6,7 @@ import pytest
 import yaml
 
 from tests.support.systems import audited, write
+from tests.tiers.markers import marked
 
 HIDDEN = "storage/hidden-volume"
 NO_VOLUME = "storage/no-volume"
@@ -297,8 +298,8 @@ def findings(tmp_path_factory):
     return read
 
 
-@pytest.mark.release(readme=10, ci=17)
-@pytest.mark.parametrize("name", IMAGES)
+@pytest.mark.release
+@pytest.mark.parametrize("name", marked(IMAGES, ci=["mongo shard", "fabric kafka", "valkey"]))
 def test_each_data_directory_needs_a_volume(name, findings):
     files, directories, is_declared = IMAGES[name]
     assert findings(files(*directories)) == set()
@@ -310,6 +311,7 @@ def test_each_data_directory_needs_a_volume(name, findings):
         assert findings(files(dirname(first), *others)) == ({HIDDEN} if is_declared else set())
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("release", "used", "unused"),
     [("5.1.4", "Dledger", "DLedger"), ("5.2.0", "DLedger", "Dledger")],
@@ -320,6 +322,7 @@ def test_the_folder_of_a_rocketmq_controller_was_renamed_in_5_2(findings, releas
     assert findings(files(f"/home/rocketmq/{unused}Controller")) == {NO_VOLUME}
 
 
+@pytest.mark.ci
 def test_a_directory_below_the_volume_of_an_image_is_hidden_too(findings):
     files = containers("apache/kafka:3.9.0", KRAFT | {"KAFKA_LOG_DIRS": f"{LOGS}/logs/"})
     assert findings(files("/var/lib/kafka")) == {HIDDEN}
@@ -408,17 +411,20 @@ def on_machines(setting, directory):
     return files | ({"init.js": INITIATE} if name == "mongod.conf" else {})
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("setting", SETTINGS)
 def test_a_directory_in_tmp_is_reported(setting, findings):
     assert findings(on_machines(setting, "/srv/data")) == set()
     assert findings(on_machines(setting, "/tmp/data")) == {TEMPORARY}
 
 
+@pytest.mark.ci
 def test_the_default_directory_of_kafka_is_in_tmp(findings):
     files = {f"h{n}/server.properties": KAFKA_FILE.replace("#", n) for n in "123"}
     assert findings(files) == {TEMPORARY}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "setting",
     [

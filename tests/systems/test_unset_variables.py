@@ -13,6 +13,7 @@ from splitbrain.configuration.scenarios import DEFAULT_ROWS, QUESTIONS
 from tests.support.systems import audited, judged, with_unread, write
 from tests.systems.pitfalls import CASES
 from tests.systems.projects import SERVICES, project
+from tests.tiers.markers import marked
 
 HERE = Path(__file__).parent
 UNSET = "${UNSET}"
@@ -89,8 +90,8 @@ def mistaken(system, value=None):
     return edited(system, old, new.format(value or harmful))
 
 
-@pytest.mark.release(ci=3)
-@pytest.mark.parametrize("system", SERVICES)
+@pytest.mark.release
+@pytest.mark.parametrize("system", marked(SERVICES, ci=["Consul", "Eureka", "Redis"]))
 def test_a_failing_deployment_does_not_pass_with_an_unset_value(tmp_path, system):
     (row,) = audited(write(tmp_path / "original", mistaken(system)))
     assert denials(row)
@@ -108,8 +109,22 @@ def suspects():
     return found
 
 
-@pytest.mark.release(ci=1, cases=25)
-@pytest.mark.parametrize("name", suspects())
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        suspects(),
+        ci=["Consul"],
+        release=[
+            "Elasticsearch",
+            "warning: gateway.recover_after_data_nodes needs all 3",
+            "warning: the nodes meet at their hosts' addresses, but port 10912",
+            "warning: leases are renewed every 60 s but expected every 30 s",
+            "elasticsearch/availability-never-forms",
+            "kafka/split-brain-kraft",
+        ],
+    ),
+)
 def test_no_value_of_a_failing_deployment_gives_a_pass_when_it_is_unset(tmp_path, name):
     files = suspects()[name]
     if passes(tmp_path / "original", files):
@@ -198,6 +213,7 @@ def grounds_of_verdict(folder, files):
     return searched, [d.rule for d in denials(row)], row.target.cluster.guesses
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("system", [system.lower() for system in SERVICES])
 def test_a_recommended_deployment_keeps_its_verdict_if_the_value_cannot_matter(tmp_path, system):
     files = files_in(HERE / system / "contract/recommended-3")

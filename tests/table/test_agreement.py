@@ -26,14 +26,19 @@ OF_SCOPES, OF_BUGS = 100, 250
 OF_ALL = 3_000
 
 
-def rows() -> list[Any]:
+def is_quick(row):
+    """Where a goal is only suspected to be out of reach, walks beyond the bounds take long."""
+    return not (row.slow or (isinstance(row, Scope) and row.verdict == "undetermined"))
+
+
+def rows(first: pytest.MarkDecorator) -> list[Any]:
+    """All rows of the catalogues, with a mark on the first quick row of each."""
     found = []
     # The counts of these are those of reduced searches; tests/search/test_epochs.py compares them.
     for model in (model for model in installed() if not spread_of(model.build({}))):
-        for row in read(model).rows:
-            # Where a goal is only suspected to be out of reach, walks beyond the bounds take long.
-            slow = row.slow or (isinstance(row, Scope) and row.verdict == "undetermined")
-            marks = [pytest.mark.release] if slow else []
+        listed = read(model).rows
+        for row in listed:
+            marks = [first] if row is next(filter(is_quick, listed), None) else []
             where = f"{model.name}-{row.name}"
             found.append(pytest.param(model.name, row.name, id=where, marks=marks))
     return found
@@ -56,8 +61,8 @@ def lengths(found: dict[str, Any]) -> list[int]:
     return [len(run) - 1 for run in found["runs"].values()]
 
 
-@pytest.mark.release(readme=16, ci=36)
-@pytest.mark.parametrize(("model", "name"), rows())
+@pytest.mark.release
+@pytest.mark.parametrize(("model", "name"), rows(first=pytest.mark.ci))
 def test_rows_of_the_catalogues(model: str, name: str) -> None:
     """Results within the state limit match the row; `splitbrain regress` searches all states."""
     catalogue = read(find(model))
@@ -70,8 +75,8 @@ def test_rows_of_the_catalogues(model: str, name: str) -> None:
     assert lengths(found) in ([], [row.depth])
 
 
-@pytest.mark.release(ci=1, cases=46)
-@pytest.mark.parametrize(("model", "name"), rows())
+@pytest.mark.soak
+@pytest.mark.parametrize(("model", "name"), rows(first=pytest.mark.release))
 def test_more_states_of_the_catalogues(model: str, name: str) -> None:
     catalogue = read(find(model))
     row = next(row for row in catalogue.rows if row.name == name)
@@ -93,7 +98,7 @@ PEERS = [
 ]
 
 
-@pytest.mark.release(readme=1, ci=5)
+@pytest.mark.ci
 @pytest.mark.smoke
 @pytest.mark.parametrize("model", PEERS, ids=str)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
@@ -115,6 +120,7 @@ BIG = [
 ]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("model", "distinct", "transitions", "depth"), BIG)
 def test_counts_that_other_checkers_agree_on(
     model: Any, distinct: int, transitions: int, depth: int
@@ -126,6 +132,7 @@ def test_counts_that_other_checkers_agree_on(
     assert sum(told_by_tables["coverage"].values()) == transitions
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("model", "orbits"), [(RaftElection(max_term=3), 7_924), (RaftElection(nodes=4), 3_810)]
 )
@@ -134,7 +141,7 @@ def test_orbits_that_tlc_counts(model: Any, orbits: int) -> None:
     assert asked.tables()[0].counts.distinct == orbits
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("workers", [2, 3, 8])
 @pytest.mark.parametrize("model", [RaftElection(max_term=2), *PEERS[1:]], ids=str)
 def test_any_number_of_workers(model: Any, workers: int, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -215,6 +222,7 @@ def test_where_a_worker_is_ahead_the_model_fails_only_if_the_search_comes_to_it(
     assert failure and "too much" in failure.message
 
 
+@pytest.mark.ci
 def test_many_messages_at_once_outgrow_every_first_size() -> None:
     """More processes and messages than the arrays begin with."""
     model = RaftElection(nodes=6, max_term=1)
@@ -222,6 +230,7 @@ def test_many_messages_at_once_outgrow_every_first_size() -> None:
     assert_agreement(Question(model, Environment(network="bag"), (), limits=limits))
 
 
+@pytest.mark.ci
 def test_the_memory_of_stored_states_is_reported() -> None:
     """A row of one word, a parent, and a place in a set that is not too full."""
     model = TwoPhase(nodes=7)
@@ -266,7 +275,7 @@ def rests(views: Any) -> bool:
     return True
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.ci
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 @pytest.mark.parametrize(("stops", "verdict"), [(0, "vacuous"), (1, "vacuous"), (2, "holds")])
 def test_a_property_of_rest_is_vacuous_where_nothing_rests(
@@ -299,6 +308,7 @@ class Climbs(Protocol):
         return s.what
 
 
+@pytest.mark.ci
 def test_a_view_that_outgrows_its_bits_is_not_taken_for_another() -> None:
     """Each of 21 views has two bits in a key. A history numbers two more views before any property
     reads them, and their overflowing bits must not give the key of the initial state."""

@@ -57,7 +57,6 @@ def strict(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Kernel, "__call__", call)
 
 
-@pytest.mark.release(ci=3)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True], ids=["plain", "symmetric"])
 def test_no_kernel_leaves_its_arrays(search: Search, symmetry: bool) -> None:
@@ -67,8 +66,10 @@ def test_no_kernel_leaves_its_arrays(search: Search, symmetry: bool) -> None:
     assert_agreement(asked)
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("name", ["elasticsearch", "zab", "raft", "bully"])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "name", [pytest.param("elasticsearch", marks=pytest.mark.ci), "zab", "raft", "bully"]
+)
 def test_no_kernel_leaves_its_arrays_with_polls_faults_and_histories(name: str) -> None:
     model = find(name).protocol()
     asked = Question(model, type(model).environment, model.promises(), limits=Limits(states=60))

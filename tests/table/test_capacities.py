@@ -11,6 +11,7 @@ from splitbrain.loading.registry import find
 from splitbrain.search.api import Limits, Search
 from splitbrain.table.encoding.capacities import TINY, Capacities
 from tests.support.table_samples import Question, assert_agreement, told
+from tests.tiers.markers import marked
 
 RAFT = RaftElection(nodes=3, max_term=2)
 
@@ -27,14 +28,14 @@ def test_nothing_begins_larger_than_it_must() -> None:
     assert all(getattr(TINY, name) < size for name, size in normal.items() if name != "gradual")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_small_search(search: Search, symmetry: bool) -> None:
     assert_agreement(asked(RAFT, search, symmetry=symmetry))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_recoverability(symmetry: bool) -> None:
     asked_for = attrs.evolve(asked(RAFT, symmetry=symmetry), properties=RAFT.properties)
@@ -42,13 +43,12 @@ def test_recoverability(symmetry: bool) -> None:
     assert_agreement(asked_for)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("workers", [2, 3])
 def test_several_workers(workers: int) -> None:
     assert_agreement(asked(RAFT, workers=workers))
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize(
     ("name", "search"),
     [("elasticsearch", "bfs"), ("bully", "dfs"), ("bully", "random"), ("zab", "bfs")],
@@ -61,7 +61,7 @@ def test_polls_faults_and_histories(name: str, search: Search) -> None:
 LARGE = TwoPhase(nodes=7), 296_448, 1_735_809
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_beyond_a_hundred_thousand_states(search: Search) -> None:
     """The counts are those that other checkers agree on."""
@@ -71,9 +71,9 @@ def test_beyond_a_hundred_thousand_states(search: Search) -> None:
     assert found["complete"]
 
 
-@pytest.mark.release(ci=1, cases=2)
-@pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
-@pytest.mark.parametrize("symmetry", [False, True])
+@pytest.mark.release
+@pytest.mark.parametrize("search", marked(["bfs", "dfs", "random"], soak=["random"]))
+@pytest.mark.parametrize("symmetry", [False, pytest.param(True, marks=pytest.mark.soak)])
 def test_beyond_a_hundred_thousand_states_of_the_reference(search: Search, symmetry: bool) -> None:
     model = RaftElection(nodes=3, max_term=4 if symmetry else 3)
     assert_agreement(asked(model, search, symmetry=symmetry, limits=Limits(walks=20_000)))

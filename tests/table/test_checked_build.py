@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.places import ROOT
 
-pytestmark = pytest.mark.release("five seconds")
+pytestmark = pytest.mark.release
 
 #: Looks at `count` entries of a part of an array that has four.
 PLANTED = """

@@ -36,7 +36,7 @@ def error(capsys: pytest.CaptureFixture[str], *args: Any, code: int = 2) -> str:
     return capsys.readouterr().err
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("states", "broken", "symmetry"),
     [
@@ -64,7 +64,7 @@ def test_a_resumed_search_ends_like_an_uninterrupted_one(
         assert part == whole
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("symmetry", ["--symmetry", "--no-symmetry"])
 def test_a_search_with_two_word_states_resumes_to_the_same_result(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, symmetry: str
@@ -79,6 +79,7 @@ def test_a_search_with_two_word_states_resumes_to_the_same_result(
     assert checked(capsys, *scope, "--max-states", 3500, "--resume", tmp_path) == whole
 
 
+@pytest.mark.release
 def test_temporary_files_of_a_killed_search_are_removed_without_a_new_write(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
@@ -91,6 +92,7 @@ def test_temporary_files_of_a_killed_search_are_removed_without_a_new_write(
     assert [*tmp_path.iterdir()] == [others]
 
 
+@pytest.mark.release
 def test_a_search_may_be_interrupted_again_and_again(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
@@ -145,7 +147,7 @@ class Slow(Protocol):
 '''
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
 def test_a_signal_leaves_a_checkpoint(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, number: signal.Signals
@@ -172,7 +174,7 @@ def test_a_signal_leaves_a_checkpoint(
     assert (found["distinct"], found["transitions"], found["depth"]) == (301, 300, 300)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("depth", "symmetry"), [(0, "--no-symmetry"), (4, "--symmetry")])
 def test_a_search_resumes_from_its_depth_limit(capsys, tmp_path, depth, symmetry):
     scope, resumed = (symmetry, "--engine", "table"), ("--resume", tmp_path)
@@ -185,6 +187,7 @@ def test_a_search_resumes_from_its_depth_limit(capsys, tmp_path, depth, symmetry
     assert checked(capsys, *scope, *resumed) == checked(capsys, *scope)
 
 
+@pytest.mark.release
 def test_another_search_is_refused(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     resumed = ("--resume", tmp_path)
@@ -271,6 +274,7 @@ FINE = "def fine(views): return True\n"
 UNFINE = "def fine(views): return sum(v.n for v in views) != 3\n"
 
 
+@pytest.mark.release
 def test_a_changed_helper_module_is_reported(tmp_path: Path) -> None:
     """The model imports promises.py and that rules.py; its property imports the other when called."""
     helpers = "rules.py", "numbers_allowed.py"
@@ -399,6 +403,7 @@ def test_another_search_there_is_neither_overwritten_nor_disturbed(
     assert (tmp_path / "checkpoint.0").read_bytes() == before
 
 
+@pytest.mark.release
 def test_states_end_before_their_numbers_do(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -141,7 +141,7 @@ def test_the_kernel_cache_avoids_unsuitable_folders(
         kernel_cache.folders.cache_clear()
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.skipif(
     os.name != "posix" or os.geteuid() != 0,
     reason="not on this machine: only root gives files away",
@@ -254,7 +254,7 @@ def test_another_processor_has_other_files(monkeypatch: pytest.MonkeyPatch, plac
     assert before[0] != after[0] and before[1] != after[1]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 def test_a_search_loads_only_kernels_that_it_needs(tmp_path: Path, search: str) -> None:
     """Others would be compiled while it waits."""

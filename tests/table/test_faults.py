@@ -95,7 +95,7 @@ def test_unspoilt_it_agrees(question: Question) -> None:
     assert spoilt(question, nothing) == expected(question)
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize("room", [1, 2, 7])
 @pytest.mark.parametrize("question", [PLAIN, SYMMETRIC], ids=["plain", "symmetric"])
 def test_it_agrees_where_few_needs_can_be_noted(question: Question, room: int) -> None:
@@ -106,6 +106,7 @@ def test_it_agrees_where_few_needs_can_be_noted(question: Question, room: int) -
     assert spoilt(question, nothing, narrow) == expected(question)
 
 
+@pytest.mark.release
 def test_pending_table_entries_are_written_before_results_take_effect(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -134,6 +135,7 @@ def test_pending_table_entries_are_written_before_results_take_effect(
     assert full
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("spoil", [wrong_entry, forgotten_timeout, lost_state, dropped_inserts])
 def test_faults_are_caught(spoil: Any) -> None:
     assert spoilt(PLAIN, spoil) != expected(PLAIN)
@@ -143,7 +145,7 @@ def test_a_stale_rename_table_is_caught() -> None:
     assert spoilt(SYMMETRIC, stale_rename) != expected(SYMMETRIC)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("local", [False, True])
 def test_result_bits_that_hide_a_violation_are_caught(local) -> None:
     model = RaftElection(nodes=3, max_term=1, broken=True)

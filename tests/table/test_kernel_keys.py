@@ -50,7 +50,7 @@ def before(copied: Path) -> dict[str, str]:
 STEPS = "table/kernels/local_steps.py"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("file", "old", "new", "changed"),
     [

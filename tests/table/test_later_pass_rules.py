@@ -38,6 +38,7 @@ def test_the_results_of_properties_are_forgotten(memo, kind, value):
     assert (7 in entries.block.flat) == (value == 7)
 
 
+@pytest.mark.ci
 def test_a_pass_begins_with_new_tables_if_the_old_ones_overflow(monkeypatch):
     overflows = []
 

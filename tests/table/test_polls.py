@@ -9,7 +9,6 @@ from splitbrain.search.api import Limits
 from tests.support.table_samples import Question, assert_agreement, told
 
 
-@pytest.mark.release(ci=4)
 @pytest.mark.parametrize("drops", [0, 1])
 @pytest.mark.parametrize("bits", [0, 18, 60], ids=["chained", "mixed", "packed"])
 def test_the_width_of_replies_changes_no_result(bits, drops, monkeypatch):
@@ -19,6 +18,7 @@ def test_the_width_of_replies_changes_no_result(bits, drops, monkeypatch):
     assert_agreement(Question(model, environment, (), limits=Limits(states=200)))
 
 
+@pytest.mark.release
 def test_the_coarse_replies_of_sentinel_change_no_result():
     model = find("redis-sentinel").protocol()
 

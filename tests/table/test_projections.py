@@ -108,7 +108,7 @@ PROPERTIES = [
 ]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 @pytest.mark.parametrize("prop", PROPERTIES, ids=lambda prop: prop.name)
 def test_whatever_a_property_reads_is_seen(prop: Any, search: Any) -> None:

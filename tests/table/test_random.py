@@ -22,6 +22,7 @@ def one_stays_at_zero(views: Any) -> bool:
     return sum(view.value == 0 for view in views) == 1
 
 
+@pytest.mark.release
 @SOME
 @given(drawn(), environments(), PROPERTIES, UNTIL, st.integers(1, 3))
 def test_breadth_first(
@@ -39,6 +40,7 @@ def test_breadth_first(
         )  # fmt: skip
 
 
+@pytest.mark.release
 @SOME
 @given(drawn(), environments(), PROPERTIES, UNTIL, st.sampled_from((None, 2, 4)))
 def test_depth_first(
@@ -57,6 +59,7 @@ def test_breadth_first_within_a_depth(
     assert_agreement(Question(protocol, environment, properties, limits=limits, until=until))
 
 
+@pytest.mark.release
 @SOME
 @given(drawn(), environments(), PROPERTIES, st.sampled_from(("bfs", "dfs")))
 def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any) -> None:
@@ -67,6 +70,7 @@ def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any)
     )
 
 
+@pytest.mark.release
 @settings(SOME, max_examples=12)
 @given(drawn(), environments(), st.booleans())
 def test_recoverability_and_livelocks(protocol: Any, environment: Any, livelocks: bool) -> None:
@@ -91,6 +95,7 @@ def compare_all_options(
     )  # fmt: skip
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("many", iterations(20, release=150, soak=2_000))
 def test_all_options_at_once(many):
     drawn_from(

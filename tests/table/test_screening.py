@@ -57,7 +57,7 @@ def forbidden_step(values):
 TARGETS = [(0, 0, 0, 5), (1, 4, 0, 2), (3, 3, 2, 1), (5, 0, 5, 4), (5, 5, 4, 5)]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("block", [1, 3, 16])
 @pytest.mark.parametrize("forbidden", [forbidden_state, forbidden_pair, forbidden_step])
 def test_workers_find_the_first_violation_in_any_block(forbidden, block, monkeypatch):
@@ -69,8 +69,8 @@ def test_workers_find_the_first_violation_in_any_block(forbidden, block, monkeyp
         assert found["runs"].keys() == {prop.name}
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("width", [1, 2, 3])
+@pytest.mark.release
+@pytest.mark.parametrize("width", [pytest.param(1, marks=pytest.mark.ci), 2, 3])
 def test_classes_that_outgrow_their_bits_are_not_taken_for_others(width, monkeypatch):
     update = Arena.update
 
@@ -84,6 +84,7 @@ def test_classes_that_outgrow_their_bits_are_not_taken_for_others(width, monkeyp
         assert found["runs"].keys() == {prop.name}
 
 
+@pytest.mark.release
 def test_deliveries_on_more_channels_than_one_mask_has_bits():
     model = find("raft").protocol(nodes=7)
     question = Question(model, model.environment, model.promises(), limits=Limits(states=1_500))

@@ -74,8 +74,8 @@ def counts_by_expansions() -> list[tuple[int, int, int]]:
     return counts
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("workers", [1, 2])
+@pytest.mark.release
+@pytest.mark.parametrize("workers", [pytest.param(1, marks=pytest.mark.ci), 2])
 def test_wherever_a_search_stops_it_has_expanded_whole_states(
     workers: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -127,14 +127,14 @@ def test_protocols_drawn_at_random(place: Path, many: int) -> None:
 
 
 def rows() -> Iterator[Any]:
-    """The first row of each catalogue; the others are slow."""
+    """The release tier has the first row of each catalogue."""
     for model in installed():
         for at, row in enumerate(read(model).rows):
-            marks = [pytest.mark.release] if at else []
+            marks = [] if at else [pytest.mark.release]
             yield pytest.param(model.name, row, id=f"{model.name}-{row.name}", marks=marks)
 
 
-@pytest.mark.release(ci=2, cases=60)
+@pytest.mark.soak
 @pytest.mark.parametrize(("model", "row"), [*rows()])
 def test_rows_of_the_catalogues(place: Path, model: str, row: Any) -> None:
     of_scope = isinstance(row, Scope)
@@ -204,6 +204,7 @@ def test_cached_tables_give_the_same_verdicts_on_messages_in_flight(place: Path)
     assert_alike(Question(protocol, world, properties, limits=Limits(states=300)), place, 1)
 
 
+@pytest.mark.release
 def test_a_model_is_not_asked_again(
     place: Path, runs: Callable[[], int], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -239,6 +240,7 @@ def test_reports_of_the_command_line(
     assert report(*options, "--no-cache") == first and runs() == asked
 
 
+@pytest.mark.release
 def test_tables_that_may_not_be_read_are_computed_again(
     place: Path, runs: Callable[[], int]
 ) -> None:
@@ -306,6 +308,7 @@ def name_of(protocol: Protocol, request: SearchRequest = SearchRequest(), **more
     return found._name if found else ""
 
 
+@pytest.mark.release
 def test_every_input_of_the_tables_changes_the_file_name(monkeypatch: pytest.MonkeyPatch) -> None:
     raft = find("raft").protocol()
     world = raft.world()
@@ -372,6 +375,7 @@ def test_models_that_ask_for_more_than_their_arguments(
     assert outside_of({"model": text}) != ""
 
 
+@pytest.mark.release
 def test_our_models_ask_for_nothing_else() -> None:
     """Their settings are read from files, before a search begins: these are among the parameters."""
     texts = {
@@ -399,7 +403,7 @@ def test_a_folder_for_files_of_this_user(monkeypatch: pytest.MonkeyPatch, tmp_pa
     assert (tmp_path / "splitbrain/tables").stat().st_mode & 0o777 == 0o700
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_second_copies_are_examined_once_and_with_all_calls(command, place, monkeypatch):
     known_calls = []
     examine = dead_senders.second_copies_can_matter

@@ -83,6 +83,7 @@ def computing() -> Any:
     return compiled(compute)
 
 
+@pytest.mark.release
 @given(a=NUMBERS | st.integers(-3, 3), b=NUMBERS | st.integers(-3, 3), c=st.integers(-3, 3))
 @settings(max_examples=300)
 def test_numbers_are_those_of_python(computing: Any, a: int, b: int, c: int) -> None:

@@ -90,6 +90,7 @@ def test_no_state_gets_a_number_that_a_slot_cannot_hold() -> None:
         store.make_room(2**31)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("workers", "words", "symmetry"), [(1, 2, False), (2, 1, True), (3, 3, False)]
 )

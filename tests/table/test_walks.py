@@ -44,7 +44,7 @@ def walks(model: Any, many: int = 50, **more: Any) -> Question:
     return Question(model, model.environment, model.promises(), "random", limits, **more)
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize("model", [RAFT, BROKEN, TwoPhase(nodes=4, broken=True)], ids=str)
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("until", get_args(Until))
@@ -75,14 +75,14 @@ def test_a_property_that_takes_no_views_of_states_is_enough(prop: Property) -> N
 
 #: The first bug of each model; the others differ from it in a rule.
 BUGS = [
-    pytest.param(model, bug, marks=[pytest.mark.release] if number else [])
+    pytest.param(model, bug, marks=[] if number else [pytest.mark.release])
     for model in installed()
     for number, bug in enumerate(read(model).bugs)
 ]
 
 
-@pytest.mark.release(ci=4, cases=100)
-@pytest.mark.parametrize("control", [False, pytest.param(True, marks=pytest.mark.release)])
+@pytest.mark.soak
+@pytest.mark.parametrize("control", [False, True])
 @pytest.mark.parametrize(("model", "bug"), BUGS, ids=lambda x: x.name)
 def test_bugs_of_the_catalogues(model: Any, bug: Any, control: bool) -> None:
     plan = plan_of_bug(model, bug, control=control)
@@ -101,6 +101,7 @@ def test_bugs_of_the_catalogues(model: Any, bug: Any, control: bool) -> None:
 SOME = settings(max_examples=40)
 
 
+@pytest.mark.release
 @SOME
 @given(
     drawn(),
@@ -139,11 +140,13 @@ def test_enough_walks_meet_every_state() -> None:
     assert found.coverage.keys() == scope.coverage.keys()
 
 
+@pytest.mark.release
 def test_more_states_than_the_arrays_begin_with() -> None:
     question = walks(RaftElection(nodes=4, max_term=2), 200, capacities=Capacities(places=256))
     assert assert_agreement(question)["distinct"] > 1000
 
 
+@pytest.mark.release
 def test_many_messages_at_once_outgrow_every_first_size() -> None:
     assert_agreement(walks(RaftElection(nodes=6, max_term=2), 40))
 
@@ -153,7 +156,7 @@ def answered(question: Question) -> tuple[Exploration, Monitor, System]:
     return run_search(search), workspace.monitor, workspace.system
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_run_is_the_walk_that_the_seed_says(symmetry: bool) -> None:
     """The trace is a real run of the system, and each step is the successor that was drawn."""
@@ -173,6 +176,7 @@ def test_a_run_is_the_walk_that_the_seed_says(symmetry: bool) -> None:
     assert chosen in [taken(walk) for walk in range(400)]
 
 
+@pytest.mark.release
 def test_a_walk_does_not_depend_on_how_many_there_are_nor_how_long_others_were() -> None:
     """The first violation of few walks is that of many."""
     few = walks(BROKEN, 100, seed=2, until="explored").tables()[0].runs
@@ -180,6 +184,7 @@ def test_a_walk_does_not_depend_on_how_many_there_are_nor_how_long_others_were()
     assert few and few == {name: many[name] for name in few}
 
 
+@pytest.mark.release
 def test_views_are_counted_per_process() -> None:
     """Of 3 processes, each follows or leads in terms 0, 1 and 2, and nobody leads in term 0."""
     system = System(RAFT, RAFT.environment)
@@ -337,7 +342,7 @@ FAULTS = [
 ]
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize("spoil", [nothing, *FAULTS])
 def test_faults_are_caught(spoil: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     question = walks(BROKEN, 300, until="explored")
@@ -353,6 +358,7 @@ def test_result_bits_that_hide_a_violation_are_caught() -> None:
     assert told((run_search(search), search.workspace.monitor)) != expected(question)
 
 
+@pytest.mark.release
 def test_a_stale_rename_table_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def stale(search: Any) -> None:
         table = table_of(search.workspace.tables.storage.arena, "local_images")

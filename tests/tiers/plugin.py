@@ -1,5 +1,6 @@
 """The pytest options that select a tier. CONTRIBUTING.md describes the tiers."""
 
+from functools import cache
 from random import SystemRandom
 
 import pytest
@@ -8,11 +9,9 @@ from hypothesis.internal.conjecture import providers
 
 from tests.tiers import skips
 from tests.tiers.budgets import BudgetReport
-from tests.tiers.markers import MarkerError, Tier, tiers_of
+from tests.tiers.markers import Tier, marked_tier
 from tests.tiers.readme_files import is_in_readme_tier
 from tests.tiers.soak import Soak, is_seeded, rotated
-
-TIER = pytest.StashKey[Tier]()
 
 
 def pytest_addoption(parser):
@@ -88,7 +87,7 @@ def last_tier(config):
         return Tier[config.option.tier.upper()]
     if config.args_source is not pytest.Config.ArgsSource.ARGS:
         return Tier.README
-    # A test that the command names must run, and only the release tier has every test.
+    # A test that the command names must run, and the release tier has a case of every test.
     names_a_test = any("::" in argument for argument in config.args)
     return Tier.RELEASE if names_a_test else Tier.CI
 
@@ -98,8 +97,9 @@ def selected_tiers(config):
     return [tier for tier in Tier if first <= tier <= last_tier(config)]
 
 
-def file_tier(path, config):
-    tests = config.rootpath / "tests"
+@cache
+def file_tier(path, root):
+    tests = root / "tests"
     if path.is_relative_to(tests) and is_in_readme_tier(path.relative_to(tests).as_posix()):
         return Tier.README
     return Tier.CI
@@ -108,31 +108,22 @@ def file_tier(path, config):
 def pytest_ignore_collect(collection_path, config):
     """The README's tier does not import the other files, whose packages may be missing."""
     is_test_file = collection_path.match("test_*.py")
-    if is_test_file and file_tier(collection_path, config) > last_tier(config):
+    if is_test_file and file_tier(collection_path, config.rootpath) > last_tier(config):
         return True
     return None
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_pycollect_makeitem(collector, name):
-    """This hook sees all cases of a test, even if the command selects only some."""
-    cases = yield
-    if isinstance(cases, list) and cases:
-        try:
-            tiers = tiers_of(cases, file_tier(collector.path, collector.config))
-        except MarkerError as error:
-            raise collector.CollectError(f"{collector.nodeid}::{name}: {error}") from None
-        for case, tier in tiers.items():
-            case.stash[TIER] = tier
-    return cases
+def tier_of(case):
+    """The first tier that runs a case."""
+    return max(marked_tier(case), file_tier(case.path, case.config.rootpath))
 
 
 def pytest_collection_modifyitems(config, items):
     if config.option.soak is None:
         tiers = selected_tiers(config)
-        chosen = [case for case in items if case.stash[TIER] in tiers]
+        chosen = [case for case in items if tier_of(case) in tiers]
     else:
-        chosen = [case for case in items if case.stash[TIER] is Tier.SOAK or is_seeded(case)]
+        chosen = [case for case in items if tier_of(case) is Tier.SOAK or is_seeded(case)]
         chosen = rotated(chosen, config.option.seed)
     config.hook.pytest_deselected(items=list(set(items) - set(chosen)))
     items[:] = chosen

@@ -12,22 +12,26 @@ import pytest
 from tests.support.places import ROOT
 from tests.support.systems import write
 from tests.tiers.budgets import FAMILIES, TIER_SECONDS, BudgetReport, family_of
-from tests.tiers.markers import Tier
+from tests.tiers.markers import Tier, marked
 from tests.tiers.readme_files import PATTERNS
 
-HEADER = "import pytest\nfrom tests.tiers.markers import SOAK\n"
+HEADER = "import pytest\nfrom tests.tiers.markers import marked\n"
 MARKED = """
 def test_plain(): pass
 
 @pytest.mark.ci
 def test_ci(): pass
 
-@pytest.mark.release("server")
+@pytest.mark.release
 def test_server(): pass
 
-@pytest.mark.release(readme=1, ci=2, cases=3, keep=["7"], soak=["2"])
-@pytest.mark.parametrize("n", [pytest.param(0, marks=SOAK), *range(1, 8)])
+@pytest.mark.release
+@pytest.mark.parametrize("n", marked(range(4), ci=[1], soak=[0, 3]))
 def test_n(n): pass
+
+@pytest.mark.parametrize("a", marked("xy", ci=["y"]))
+@pytest.mark.parametrize("b", marked("xy", soak=["y"]))
+def test_pair(a, b): pass
 """
 SKIPPING = """
 def test_package(): pytest.importorskip("no_such_package")
@@ -40,7 +44,7 @@ def test_kernel(): pytest.skip("not on this machine: needs another kernel")
 RANDOM = """
 def test_fixed(): pass
 
-@pytest.mark.parametrize("n", [0, pytest.param(1, marks=SOAK)])
+@pytest.mark.parametrize("n", [0, pytest.param(1, marks=pytest.mark.soak)])
 def test_n(n): pass
 
 @pytest.mark.parametrize("name", ["it's odd"])
@@ -83,16 +87,15 @@ def cases(result, outcome="PASSED"):
     return set(re.findall(rf"(?m)^(?:{outcome}) \S+::test_(\S+)", result.stdout))
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
-        ("", "plain n[1]"),
-        ("tests", "plain n[1] ci other n[3]"),
-        ("--tier release --after ci", "server n[4] n[7]"),
-        ("--tier soak --after release", "n[0] n[2] n[5] n[6]"),
-        ("tests/test_some_rules.py::test_n", "n[1] n[3] n[4] n[7]"),
-        ("--tier ci tests/test_some_rules.py::test_n[4]", ""),
+        ("", "plain pair[x-x]"),
+        ("tests", "plain pair[x-x] ci other n[1] pair[x-y]"),
+        ("--tier release --after ci", "server n[2]"),
+        ("--tier soak --after release", "n[0] n[3] pair[y-x] pair[y-y]"),
+        ("tests/test_some_rules.py::test_n", "n[1] n[2]"),
+        ("--tier ci tests/test_some_rules.py::test_n[2]", ""),
     ],
 )
 def test_each_case_has_one_first_tier(suite, arguments, expected):
@@ -105,32 +108,23 @@ def test_the_readme_tier_does_not_import_the_other_files(suite):
     assert suite(MARKED, other="import no_such_package").returncode == 0
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize(
-    ("marker", "message"),
-    [
-        ("SOAK", "only the soak would run this test"),
-        ("pytest.mark.release(soak=['0', '1'])", "only the soak would run this test"),
-        ("pytest.mark.release(keep=['2'])", "names cases that it does not have: ['2']"),
-        ("pytest.mark.release", "CI would run no case of this test"),
-        ("pytest.mark.release(cases=1)", "CI would run no case of this test"),
-        ("pytest.mark.release('patience')", "knows only these needs: server, "),
-        ("pytest.mark.ci(1)", "takes only these keywords: readme"),
-        ("pytest.mark.ci(readme=1)\n@pytest.mark.release(ci=1)", "only one marker"),
-    ],
-)
-def test_a_wrong_marker_is_an_error(suite, marker, message):
-    result = suite(f"@{marker}\n@pytest.mark.parametrize('n', [0, 1])\ndef test_n(n): pass")
-    assert result.returncode == pytest.ExitCode.INTERRUPTED
-    assert "test_some_rules.py::test_n: " in result.stdout
-    assert message in result.stdout
+def test_the_mark_of_a_test_overrides_that_of_its_module(suite):
+    source = f"pytestmark = pytest.mark.soak\n{MARKED}"
+    assert cases(suite(source, "--tier", "ci")) == {"ci", "n[1]", "pair[x-y]"}
 
 
+def test_a_renamed_value_does_not_change_its_tier_in_silence():
+    with pytest.raises(LookupError, match="paxos"):
+        marked(["raft"], ci=["paxos"])
+
+
+@pytest.mark.release
 def test_strict_skips_fail_unless_the_machine_cannot_run_the_case(suite):
     assert suite(SKIPPING).returncode == 0
     assert cases(suite(SKIPPING, "--strict-skips"), "FAILED|ERROR") == {"package", "program"}
 
 
+@pytest.mark.release
 def test_strict_skips_reject_a_skipped_file(suite):
     result = suite(
         MARKED, "tests", "--strict-skips", other="pytest.importorskip('no_such_package')"
@@ -138,6 +132,7 @@ def test_strict_skips_reject_a_skipped_file(suite):
     assert result.returncode == pytest.ExitCode.INTERRUPTED
 
 
+@pytest.mark.release
 def test_a_failure_of_the_soak_repeats_with_the_printed_command(suite):
     soak = suite(RANDOM, "--soak", "60", "-n", "1")
     assert cases(soak) == {"n[1]"}
@@ -146,10 +141,12 @@ def test_a_failure_of_the_soak_repeats_with_the_printed_command(suite):
     assert re.search(r"drew \d+\.", soak.stdout)[0] in repeated.stdout
 
 
+@pytest.mark.release
 def test_the_soak_starts_no_case_after_its_time(suite):
     assert "2 skipped" in suite(RANDOM, "--soak", "0").stdout
 
 
+@pytest.mark.release
 def test_the_seed_decides_what_hypothesis_draws(suite):
     def drawn(*arguments):
         return re.findall(r"drew \S+", suite(DRAWING, *arguments).stdout)
@@ -157,6 +154,7 @@ def test_the_seed_decides_what_hypothesis_draws(suite):
     assert drawn() == drawn() != drawn("--seed", "1") == drawn("--seed", "1", "--soak", "60")
 
 
+@pytest.mark.release
 def test_hypothesis_draws_the_same_whatever_else_is_imported(suite, tmp_path):
     write(tmp_path, {"ports.py": f"PORTS = {list(range(73_500, 73_600))}"})
     alone = suite(DRAWING, "tests").stdout

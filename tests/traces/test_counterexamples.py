@@ -8,10 +8,15 @@ import pytest
 from splitbrain.runs.rerun import rerun
 from splitbrain.traces.formats.schedule import dump, load
 from tests.support.counterexamples import STORED, model_of, stored_trace
+from tests.tiers.markers import marked
 
 
-@pytest.mark.release(ci=8)
-@pytest.mark.parametrize("file", STORED, ids=lambda file: f"{file.parts[-3]}/{file.stem}")
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "file",
+    marked(STORED, ci=["vote-without-log.trace"]),
+    ids=lambda file: f"{file.parts[-3]}/{file.stem}",
+)
 def test_a_counterexample_ends_where_the_property_breaks(file: Path) -> None:
     text = file.read_text(encoding="utf-8")
     assert len(text.encode()) < 5000

@@ -15,6 +15,7 @@ def written(source, folder, name, *options):
     return (folder / name).read_text()
 
 
+@pytest.mark.release
 def test_a_diagram_keeps_visible_changes_and_all_of_a_quiet_step(tmp_path):
     svg = written(TRACE, tmp_path, "run.svg")
     assert UNSEEN not in svg and "accepted.members: added" not in svg

@@ -2,6 +2,7 @@
 
 from itertools import permutations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -30,6 +31,7 @@ def two_links():
     return sim
 
 
+@pytest.mark.release
 @settings(max_examples=60, deadline=None)
 @given(st.lists(CUTS | CUTS.map(lambda cut: frozenset(permutations(LANES, 2)) - cut), max_size=5))
 def test_walls_and_links_are_exactly_the_blocked_pairs_in_every_row(blocked):

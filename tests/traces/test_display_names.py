@@ -30,6 +30,7 @@ def file(request, tmp_path, monkeypatch):
     return tmp_path / request.param
 
 
+@pytest.mark.release
 def test_replay_shows_the_names_and_stores_them_again(trace, file, command):
     render(named(trace, HOSTS), file)
     drawn = [f"again.{suffix}" for suffix in ("txt", "svg", "mmd", "dot")]
@@ -70,6 +71,7 @@ def test_the_explorer_and_a_simulation_keep_the_names(trace, file):
     assert runs.trace(path).display_names == HOSTS
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "names",
     [

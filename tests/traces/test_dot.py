@@ -10,6 +10,7 @@ from splitbrain.traces.trace import Action, Envelope
 from tests.support.counterexamples import STORED, stored_trace
 from tests.support.event_graphs import parsed
 from tests.support.traces_samples import Run, endless, faults, message, one_way
+from tests.tiers.markers import marked
 
 PING = Envelope("n1", "n2", message("Ping"))
 
@@ -60,8 +61,12 @@ def exported_histories(trace):
     }
 
 
-@pytest.mark.release(ci=7)
-@pytest.mark.parametrize("file", STORED, ids=lambda file: f"{file.parts[-3]}/{file.stem}")
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "file",
+    marked(STORED, ci=["vote-without-log.trace"]),
+    ids=lambda file: f"{file.parts[-3]}/{file.stem}",
+)
 def test_a_stored_counterexample_has_its_order(file):
     trace = stored_trace(file)
     assert exported_histories(trace) == causal_histories(trace)
@@ -92,6 +97,7 @@ def test_a_message_without_a_known_sender_is_lost_at_its_own_time():
     assert exported_histories(run.trace()) == {1: set(), 2: set()}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("text", ["<b>", 'a:b\\"];', "\\N&amp;\\", "node", "脑裂"])
 def test_any_text_stays_text(text):
     envelope = Envelope(text, text, message(text))

@@ -21,6 +21,7 @@ from tests.support.processes import HUNG
 from tests.support.traces_samples import SAMPLES, Run, random_runs, split_brain
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", SAMPLES)
 def test_a_file_gives_the_same_trace(name: str) -> None:
     trace = SAMPLES[name]()
@@ -29,6 +30,7 @@ def test_a_file_gives_the_same_trace(name: str) -> None:
     assert to_svg(draw(load(dump(trace)))) == to_svg(draw(trace))
 
 
+@pytest.mark.release
 @settings(max_examples=50, deadline=None)
 @given(random_runs())
 def test_any_trace_survives(run: Run) -> None:
@@ -202,6 +204,7 @@ def test_a_folder_that_is_not_there_is_named(tmp_path: Path) -> None:
         render(split_brain(), tmp_path / "nowhere" / "a.txt")
 
 
+@pytest.mark.release
 def test_a_new_file_has_the_usual_rights(tmp_path: Path) -> None:
     (tmp_path / "plain").touch()
     render(split_brain(), tmp_path / "a.txt")

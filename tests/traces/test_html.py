@@ -35,6 +35,7 @@ def step(tab):
     return number
 
 
+@pytest.mark.release
 def test_stepping(visit):
     tab = visit(split_brain(), "#step-4")
     assert step(tab) == 4
@@ -53,6 +54,7 @@ def test_stepping(visit):
     assert step(tab) == 2
 
 
+@pytest.mark.release
 def test_markup_stays_text_in_a_narrow_window(visit):
     trace = evolve(rename(split_brain(), {"n1": MARKUP}), model=MARKUP, reason=f"{MARKUP}\x1b")
     tab = visit(trace, "#step-999")
@@ -97,6 +99,7 @@ def test_a_cycle_folds_no_message(gallery):
     assert "flight)" in text and "not delivered: Accept" not in text
 
 
+@pytest.mark.release
 def test_pages_open_at_a_marked_step_and_fit_a_phone(gallery, page):  # noqa: F811
     page.set_viewport_size({"width": 420, "height": 800})
     outside = """all => all.map(each => each.getBoundingClientRect())
@@ -109,6 +112,7 @@ def test_pages_open_at_a_marked_step_and_fit_a_phone(gallery, page):  # noqa: F8
         assert page.locator("body *").evaluate_all(outside) == 0, file.name
 
 
+@pytest.mark.release
 def test_four_nodes_share_a_table_and_undelivered_messages_are_folded(gallery, page):  # noqa: F811
     page.goto(gallery["raft-membership"].as_uri() + "#step-12")
     assert page.locator("table:visible").count() == 1

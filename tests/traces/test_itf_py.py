@@ -30,7 +30,7 @@ def test_a_sample_is_read(name):
     assert tuple(first_state(trace)["processes"]) == trace.lanes
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize("path", RELEASED, ids=lambda path: "/".join(path.parts[-3:]))
 def test_a_released_file_is_read_once_it_is_written_again(path):
     trace = read(path)

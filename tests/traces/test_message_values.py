@@ -116,7 +116,7 @@ def write(trace, folder, suffix):
     return file
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", [".json", ".trace"])
 @pytest.mark.parametrize("name", MESSAGES)
 def test_a_message_is_stored_and_replayed(name, suffix, tmp_path, command):
@@ -135,6 +135,7 @@ def test_an_itf_file_keeps_the_message(name):
     assert itf.load(itf.dump(trace)).steps == trace.steps
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", [".json", ".trace"])
 @pytest.mark.parametrize(("lost", "delivered"), [(Ping, Pong), (Pong, Ping)])
 def test_named_tuples_with_equal_items_stay_apart(lost, delivered, suffix, tmp_path, command):

@@ -8,6 +8,7 @@ import sys
 from base64 import b64decode
 from xml.etree import ElementTree
 
+import pytest
 from attrs import evolve
 
 from splitbrain import Simulation, check
@@ -42,6 +43,7 @@ def diagrams(html):
     return [" ".join(ElementTree.fromstring(b64decode(image)).itertext()) for image in images]
 
 
+@pytest.mark.release
 def test_the_notebook_runs_without_graphviz(tmp_path, monkeypatch):
     monkeypatch.delenv(MARK, raising=False)
     done = subprocess.run(

@@ -41,13 +41,13 @@ def told(run, **parts):
     return outline_texts(trace)[:-1]
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize("path", LONG, ids=lambda path: path.stem)
 def test_the_outline_of_a_stored_counterexample_is_true(path):
     assert_true_outline(stored_trace(path))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("keeps", [False, True])
 def test_the_outline_of_a_random_run_is_true_and_overlaps_nothing(keeps):
     @settings(max_examples=25, deadline=None, derandomize=True, phases=[Phase.generate])
@@ -240,6 +240,7 @@ def test_each_episode_is_a_band_around_its_steps():
     assert labels == "1-10 n1 propose 11-20 n2 propose 21-30 n3 propose 31-40 n4 propose"
 
 
+@pytest.mark.release
 def test_a_line_of_the_page_opens_its_steps(page, tmp_path):  # noqa: F811
     file = tmp_path / "run.html"
     file.write_text(to_html(twelve_processes()), encoding="utf-8")

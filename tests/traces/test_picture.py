@@ -26,6 +26,7 @@ from tests.support.traces_samples import (
     split_brain,
     trapped_runs,
 )
+from tests.tiers.markers import marked
 
 pytestmark = pytest.mark.smoke
 
@@ -39,8 +40,10 @@ def test_samples_are_clean(name: str) -> None:
     assert_clean(draw(SAMPLES[name]()))
 
 
-@pytest.mark.release(ci=17)
-@pytest.mark.parametrize("path", STORED, ids=lambda path: path.stem)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "path", marked(STORED, ci=["vote-without-log.trace"]), ids=lambda path: path.stem
+)
 def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> None:
     trace = stored_trace(path)
     picture = draw(trace)
@@ -50,6 +53,7 @@ def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> N
     assert rings or unavailable, "the reason names no process"
 
 
+@pytest.mark.release
 @settings(max_examples=30, deadline=None, phases=PHASES)
 @given(random_runs())
 def test_labels_never_overlap(run: Run) -> None:
@@ -180,6 +184,7 @@ def test_dot_holds_any_text() -> None:
     assert 'label="a\\\\lb\\l"' in source
 
 
+@pytest.mark.release
 @settings(max_examples=20, deadline=None, phases=PHASES)
 @given(random_runs())
 def test_both_formats_show_the_same_labels(run: Run) -> None:

@@ -126,6 +126,7 @@ def test_nothing_cannot_be_changed_through_a_result() -> None:
     assert NOTHING["tag"] == "None"
 
 
+@pytest.mark.release
 def test_the_order_of_sets_does_not_depend_on_the_hash_seed() -> None:
     code = (
         "from splitbrain.traces.plain import plain;"

@@ -88,6 +88,7 @@ def test_a_trap_is_kept_in_both_formats(trace: Trace) -> None:
     assert itf.load(itf.dump(trace)).trap == trace.trap
 
 
+@pytest.mark.release
 @settings(max_examples=50, deadline=None)
 @given(random_runs())
 def test_any_run_can_be_written_and_read(run: Run) -> None:

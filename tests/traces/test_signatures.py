@@ -25,7 +25,7 @@ def written(command, folder, suffixes, *arguments):
     return {file.suffix: file.read_bytes() for file in files}
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "arguments",
     [

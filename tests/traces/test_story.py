@@ -101,6 +101,7 @@ def test_a_message_of_the_initial_state_was_sent_before() -> None:
     assert ways(run) == [(0, 1, "delivered")]
 
 
+@pytest.mark.release
 @settings(max_examples=40, deadline=None)
 @given(random_runs())
 def test_the_ways_account_for_every_message_in_flight(run: Run) -> None:

@@ -85,6 +85,7 @@ def test_faults_are_shown(monkeypatch: pytest.MonkeyPatch) -> None:
     assert told["16"][0] == "n3 restart"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("width", [30, 60, 80, 120, 200])
 @pytest.mark.parametrize(
     "name",
@@ -119,6 +120,7 @@ def test_a_long_run_of_many_processes_is_short() -> None:
 
 
 # A failing run is looked at as it is: making it smaller takes minutes.
+@pytest.mark.release
 @settings(max_examples=10, deadline=None, phases=(Phase.explicit, Phase.reuse, Phase.generate))
 @given(random_runs())
 def test_any_run_can_be_written(run: Run) -> None:

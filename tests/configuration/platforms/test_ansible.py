@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support.systems import audited, inventory, write
+from tests.tiers.markers import marked
 
 ENVIRONMENT = """ETCD_NAME={{ ansible_hostname }}
 ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380
@@ -134,8 +135,8 @@ UNDECIDED = {
 }
 
 
-@pytest.mark.release(ci=6)
-@pytest.mark.parametrize("name", READ)
+@pytest.mark.release
+@pytest.mark.parametrize("name", marked(READ, ci=["run once", "harmless fact", "supervisord"]))
 def test_parameters(tmp_path, name):
     files, expected = READ[name]
     (prepared,) = audited(write(tmp_path, files))
@@ -143,8 +144,10 @@ def test_parameters(tmp_path, name):
     assert prepared.checks[0].values.items() >= {"nodes": 3, **expected}.items()
 
 
-@pytest.mark.release(ci=4)
-@pytest.mark.parametrize("name", UNDECIDED)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "name", marked(UNDECIDED, ci=["condition on a fact", "conditional flag", "malformed inventory"])
+)
 def test_no_verdict(tmp_path, name):
     clusters = audited(write(tmp_path, UNDECIDED[name]))
     assert not any(cluster.checks for cluster in clusters)
@@ -168,6 +171,7 @@ def test_another_system_of_the_playbook_is_still_reported(tmp_path):
     assert "ZooKeeper" in problem.message
 
 
+@pytest.mark.ci
 def test_a_playbook_can_be_named(tmp_path):
     found = inventory(write(tmp_path, etcd()) / "site.yml").found
     assert len(found.nodes) == 3 and not found.problems

@@ -4,6 +4,7 @@ import pytest
 
 from splitbrain.configuration.settings import Guess
 from tests.support.systems import audited, inventory, write
+from tests.tiers.markers import marked
 
 ADDRESS = "hostvars[h].ansible_eth0.ipv4.address"
 TEMPLATE = "- template: src=env.j2 dest=/etc/default/etcd\n"
@@ -100,15 +101,16 @@ def guesses(prepared):
     return [note for note in prepared.target.cluster.notes if isinstance(note, Guess)]
 
 
-@pytest.mark.release(readme=1, ci=7)
-@pytest.mark.parametrize("name", READ)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "name", marked(READ, ci=["tools", "folder of tasks", "package repository"])
+)
 def test_three_members(tmp_path, name):
     (prepared,) = audited(write(tmp_path, READ[name]))
     assert not (prepared.problems or inventory(tmp_path).found.problems or guesses(prepared))
     assert prepared.checks[0].values["nodes"] == 3
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("name", UNDECIDED)
 def test_no_verdict(tmp_path, name):
     clusters = audited(write(tmp_path, UNDECIDED[name]))

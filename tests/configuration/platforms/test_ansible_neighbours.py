@@ -13,7 +13,6 @@ PLAY = {
 }
 
 
-@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     ("marks", "used"),
     [
@@ -45,7 +44,6 @@ def test_a_start_script_that_no_task_runs_leaves_no_verdict(tmp_path):
     assert "no task or unit runs this script" in row.problems[0].message
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     ("content", "skipped"),
     [(b"etcd", True), (b"etcd and kafka", False), (b"etcd\0\xbd\xff", False)],

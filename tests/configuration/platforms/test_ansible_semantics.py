@@ -124,7 +124,7 @@ def test_splitbrain_writes_the_expected_files(tmp_path):
         assert run.hosts["n09"].state.files.read(str(tmp_path / name)).text == text
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("ansible-playbook"), reason="needs Ansible")
 def test_ansible_writes_the_expected_files(tmp_path):
     environ = {

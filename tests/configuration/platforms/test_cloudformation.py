@@ -81,7 +81,6 @@ REFUSED = {
 }
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(("files", "nodes", "expect"), READ.values(), ids=READ)
 def test_a_stack_gives_one_cluster(tmp_path, files, nodes, expect):
     (cluster,) = audited(write(tmp_path, files))
@@ -90,7 +89,6 @@ def test_a_stack_gives_one_cluster(tmp_path, files, nodes, expect):
     assert (values["nodes"], values["bootstrap_expect"]) == (nodes, expect)
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
 def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     clusters = audited(write(tmp_path, files))
@@ -101,7 +99,6 @@ def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
 TASK = "  Task: {Properties: {ContainerDefinitions: [{Image: %s}]}}"
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     ("more", "files", "guessed"),
     [

@@ -73,7 +73,6 @@ def test_only_the_words_and_lines_with_an_unset_variable_are_unresolved(tmp_path
     assert (db.mounts[0].target, file.missing, file.place(2).line) == ("/c", {2: ("OUTER",)}, 10)
 
 
-@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize(
     ("line", "message"),
     [

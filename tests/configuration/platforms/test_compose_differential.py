@@ -8,9 +8,10 @@ import subprocess
 import pytest
 
 from tests.configuration.platforms.projects import errors, load_compose, variables, words
+from tests.tiers.markers import marked
 
 TOOL = shutil.which("docker-compose")
-SEEDS = [*range(6), *(pytest.param(seed, marks=pytest.mark.release) for seed in range(6, 200))]
+SEEDS = marked(range(200), ci=range(3), release=range(3, 50))
 TEXTS = [
     "x",
     "a b",
@@ -126,7 +127,7 @@ def generate(rng):
     return files | {name: override()}
 
 
-@pytest.mark.release(ci=3, cases=50)
+@pytest.mark.soak
 @pytest.mark.skipif(not TOOL, reason="docker-compose is not installed")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_agrees_with_docker_compose(tmp_path, seed):

@@ -227,7 +227,6 @@ def test_an_overlay_replaces_its_base_and_keeps_locations(tmp_path):
     assert str(db.mounts[0].files["db.conf"].place(2)).endswith("db.conf:2")
 
 
-@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("line", "message"),
     [

@@ -17,9 +17,10 @@ from tests.configuration.platforms.projects import (
     words,
     workload,
 )
+from tests.tiers.markers import marked
 
 TOOL = shutil.which("kustomize")
-SEEDS = [*range(6), *(pytest.param(seed, marks=pytest.mark.release) for seed in range(6, 200))]
+SEEDS = marked(range(200), ci=range(2), release=range(2, 40))
 KINDS = {"db": "StatefulSet", "web": "Deployment"}
 CONTAINER = "/spec/template/spec/containers/0"
 
@@ -155,7 +156,7 @@ def evaluate(container, objects):
     return found, list(map(expand, container["command"] + (container.get("args") or [])))
 
 
-@pytest.mark.release(ci=2, cases=40)
+@pytest.mark.soak
 @pytest.mark.skipif(not TOOL, reason="kustomize is not installed")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_agrees_with_kustomize(tmp_path, seed):

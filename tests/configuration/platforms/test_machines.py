@@ -451,7 +451,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.release(readme=1, ci=8)
+@pytest.mark.ci
 @pytest.mark.parametrize(("files", "nodes", "expect"), READ.values(), ids=READ)
 def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
     write(tmp_path, files)
@@ -464,7 +464,7 @@ def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
     )
 
 
-@pytest.mark.release(readme=2, ci=14)
+@pytest.mark.ci
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
 def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     write(tmp_path, files)
@@ -487,7 +487,6 @@ def test_syntax_that_is_not_read_is_located(tmp_path, files, file, line):
     assert (problem.location.file, problem.location.line) == (str(tmp_path / file), line)
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize("command", ["aws s3 ls && curl example.com/a", "./key.sh 1"])
 def test_a_local_command_that_reaches_no_machine_is_a_guess(tmp_path, command):
     step = f'\nprovisioner "local-exec" {{\ncommand = "{command}"\n}}'
@@ -508,6 +507,7 @@ def test_fetching_credentials_is_no_guess(tmp_path):
     assert not (cluster.problems or cluster.target.cluster.doubt)
 
 
+@pytest.mark.ci
 def test_a_provisioner_for_destruction_is_not_applied(tmp_path):
     step = '\nprovisioner "remote-exec" {\nwhen = destroy\ninline = ["./tune.sh"]\n}'
     (cluster,) = audited(write(tmp_path, terraform(user_data(3) + step)))

@@ -84,7 +84,7 @@ def test_references_are_checked_before_anything_runs(tmp_path, fake, base):
         rendered(tmp_path, files)
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("code", "limits", "message"),
     [
@@ -165,7 +165,6 @@ spec:
 """
 
 
-@pytest.mark.ci(readme=1)
 @pytest.mark.parametrize(
     ("tool", "main", "text"),
     [

@@ -50,7 +50,6 @@ SIZES = {
 }
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(("script", "size"), SIZES.values(), ids=SIZES)
 def test_size(tmp_path, script, size):
     (prepared,) = audited(write(tmp_path, {"install.sh": script}))

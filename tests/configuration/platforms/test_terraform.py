@@ -134,7 +134,6 @@ REFUSED = {
 }
 
 
-@pytest.mark.release(readme=2, ci=9)
 @pytest.mark.parametrize(("text", "nodes", "expect"), READ.values(), ids=READ)
 def test_one_cluster_is_read(tmp_path, text, nodes, expect):
     write(tmp_path, FILES | {"main.tf": text, "out/.keep": ""})
@@ -144,7 +143,6 @@ def test_one_cluster_is_read(tmp_path, text, nodes, expect):
     assert (values["nodes"], values["bootstrap_expect"]) == (nodes, expect)
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize("text", REFUSED.values(), ids=REFUSED)
 def test_unknown_input_gives_no_verdict(tmp_path, text):
     clusters = audited(write(tmp_path, FILES | {"main.tf": text}))

@@ -101,20 +101,20 @@ def test_the_unchanged_deployments_are_accepted(tmp_path, files):
     assert not prepared.problems
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("files", [COMPOSE, KUBERNETES])
 def test_the_unchanged_deployments_hold(tmp_path, files):
     assert verdicts(tmp_path, files) == ["holds"]
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @settings(deadline=None, max_examples=80)
 @given(NEW_KEYS)
 def test_an_unrecognised_key_never_holds(tmp_path_factory, insertion):
     assert_does_not_hold(tmp_path_factory.mktemp("project"), *insertion)
 
 
-@pytest.mark.ci(readme=7)
+@pytest.mark.ci
 @pytest.mark.parametrize("insertion", DANGLING)
 def test_an_unresolved_reference_never_holds(tmp_path, insertion):
     assert_does_not_hold(tmp_path, *insertion)

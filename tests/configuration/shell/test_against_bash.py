@@ -43,7 +43,7 @@ def covers(source, text):
     return re.fullmatch(pattern, text)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_decidable_scripts_write_the_same_files(seeds, tmp_path):
     for seed in seeds:
@@ -51,7 +51,7 @@ def test_decidable_scripts_write_the_same_files(seeds, tmp_path):
         assert [file.text for file in interpreted(script)] == real(script, tmp_path), script
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.ci
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_undecidable_scripts_cover_every_real_outcome(seeds, tmp_path):
     compared = 0

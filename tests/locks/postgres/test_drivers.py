@@ -18,7 +18,7 @@ from splitbrain.stores import Postgres
 from tests.locks.postgres.support import SCHEMA
 from tests.locks.support import program, run_alone, violations
 
-pytestmark = [pytest.mark.release("server"), pytest.mark.usefixtures("installed")]
+pytestmark = [pytest.mark.release, pytest.mark.usefixtures("installed")]
 STORES = {"db": Postgres(SCHEMA)}
 URL = "postgresql://app:secret@db.invalid/app"
 LOCK = "SELECT pg_advisory_lock(1)"

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.places import ROOT
 
-pytestmark = [pytest.mark.release("server"), pytest.mark.usefixtures("installed")]
+pytestmark = [pytest.mark.release, pytest.mark.usefixtures("installed")]
 SMALLEST = ("--nodes=2", "--set", "races=0", "--set", "late_starts=0", "--set", "repeats=1")
 
 

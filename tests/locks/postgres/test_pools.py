@@ -96,7 +96,7 @@ def error(run, sql):
     return violations(program(lambda node: run(sql), STORES)).get("no_error", "")
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("package", "run"),
     [
@@ -117,7 +117,7 @@ def test_only_a_lock_that_the_session_keeps_is_reported(package, run):
     assert not error(run, f"{LOCK}, pg_advisory_unlock(1)")
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("package", "run"),
     [
@@ -135,7 +135,7 @@ def test_a_pool_may_reset_or_close_the_connection(package, run):
     assert not error(run, LOCK)
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 def test_the_lock_is_reported_although_main_returns_at_once():
     def run(sql):
         from psycopg_pool import ConnectionPool

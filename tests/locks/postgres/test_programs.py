@@ -10,7 +10,7 @@ import pytest
 from splitbrain.stores import Postgres
 from tests.locks.support import program, violations
 
-pytestmark = [pytest.mark.release("server"), pytest.mark.usefixtures("installed")]
+pytestmark = [pytest.mark.release, pytest.mark.usefixtures("installed")]
 SCHEMA = """
 CREATE TABLE lease (owner text, ends timestamptz);
 INSERT INTO lease VALUES (NULL, '-infinity');

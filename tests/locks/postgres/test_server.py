@@ -83,6 +83,7 @@ def test_the_path_precedes_pg_config_and_the_newest_of_debian(path, tmp_path):
     assert install(path) == server.find_programs()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("body", "text"), [("echo no space; exit 1", "no space"), ("", "without a")]
 )
@@ -134,7 +135,7 @@ exec(input())
 """
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("end", ["pass", "1 / 0", "SIGINT", "SIGTERM", "SIGKILL"])
 def test_the_server_ends_with_the_checker(installed, tmp_path, end):
     (tmp_path / (100 * "x")).mkdir()
@@ -180,7 +181,7 @@ class Job(Contenders):
 """
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("end", ["error", "SIGINT", "SIGTERM", "SIGKILL"])
 def test_the_server_ends_with_the_command(installed, tmp_path, end):
     (tmp_path / "job.py").write_text(ENDLESS_CHECK, encoding="utf-8")

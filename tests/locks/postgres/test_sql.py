@@ -11,7 +11,7 @@ from splitbrain.locks.stores.postgres import replay
 from splitbrain.locks.stores.postgres.states import Backend, State
 from tests.locks.postgres.support import SCHEMA, WAITS, Sessions
 
-pytestmark = [pytest.mark.release("server"), pytest.mark.usefixtures("installed")]
+pytestmark = [pytest.mark.release, pytest.mark.usefixtures("installed")]
 LOCK = "SELECT pg_advisory_lock(1)"
 TRY = "SELECT pg_try_advisory_lock(1)"
 UNLOCK = "SELECT pg_advisory_unlock(1)"

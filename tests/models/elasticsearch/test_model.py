@@ -315,7 +315,7 @@ def test_every_node_in_every_role_handles_every_message(version: str) -> None:
             assert isinstance(outcome, Outcome)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_a_cluster_in_operation_that_is_cut_once(search: Search) -> None:
     """Depth first meets the same states."""

@@ -41,6 +41,7 @@ def test_bootstrapping_needs_a_majority_of_the_list():
     assert outcome.state.accepted.config == {"n1", "n2", "?1"}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("voting_only", "verdict"), [("3", "holds"), ("2,3", "violated")])
 def test_failover_needs_a_full_master(voting_only, verdict):
     model = ElasticsearchZen2(established=1, voting_only=voting_only)

@@ -83,7 +83,7 @@ class Faulty(Driven):
     rules = bugs.ElectsStaleCandidate()
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("scope", "states"),
     [
@@ -97,6 +97,6 @@ def test_the_rules_give_the_states_and_invariants_of_the_specification(scope, st
     assert (str(report.verdict), report.distinct) == ("holds", states)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_comparison_detects_a_faulty_rule():
     assert check(Faulty(), reduce=False).distinct != 176_577

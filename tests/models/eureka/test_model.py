@@ -169,7 +169,7 @@ def moves(s: State, timestamps: int, ordered: bool) -> Iterator[State]:
                 yield clock, life, *after(p, max(here, there) if there > copy else here, rest)
 
 
-@pytest.mark.release(readme=1, ci=2)
+@pytest.mark.ci
 @pytest.mark.parametrize(("timestamps", "threads"), [(1, 20), (2, 1), (2, 20)])
 def test_a_second_model_has_as_many_states(timestamps: int, threads: int) -> None:
     first: State = (0, "new", (0, 0), ((), ()))

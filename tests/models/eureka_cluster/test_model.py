@@ -25,7 +25,7 @@ def verdict(variant, parameters, properties, world):
     return splitbrain.check(model(nodes=2, **parameters), properties=properties, **world).verdict
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.name)
 def test_two_servers_have_the_verdicts_of_the_catalogue(row):
     if isinstance(row, Scope):
@@ -61,16 +61,14 @@ def observations(states):
     return {(instance, entries) for instance, entries, _ in states}
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scope", "omitted"),
     [
         # Both servers fall back to the old data only if both have a heartbeat in flight.
-        pytest.param({"nodes": 2}, [(Entry(1, 1), Entry(1, 1))], marks=pytest.mark.ci),
-        pytest.param(
-            {"nodes": 2, "max_threads_for_peer_replication": 1}, [], marks=pytest.mark.release
-        ),
-        pytest.param({"nodes": 3, "timestamps": 1}, [], marks=pytest.mark.release),
+        ({"nodes": 2}, [(Entry(1, 1), Entry(1, 1))]),
+        ({"nodes": 2, "max_threads_for_peer_replication": 1}, []),
+        ({"nodes": 3, "timestamps": 1}, []),
     ],
 )
 def test_the_states_are_a_subset_with_nearly_all_registries(scope, omitted):
@@ -86,11 +84,11 @@ def test_a_repeated_timestamp_after_a_404_only_adds_states():
     assert reachable(Eureka(advances_after_404=True, **scope)) < reachable(Eureka(**scope))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "nodes", "is_advised"),
     [
-        ("eureka", 3, True),
+        pytest.param("eureka", 3, True, marks=pytest.mark.ci),
         ("eureka", 2, False),
         ("eureka:QueuesAnew", 3, False),
         ("eureka-cluster", 3, False),

@@ -104,7 +104,7 @@ def test_where_a_follower_cuts_its_log(version: Any, kept: tuple[int, ...]) -> N
     assert log == kept
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("unclean", [False, True])
 def test_eligible_replicas_matter_only_where_machines_fail(unclean: bool) -> None:
     """So the files need not tell whether the feature is on."""

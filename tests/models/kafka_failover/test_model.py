@@ -30,7 +30,6 @@ def test_only_the_controller_deposes_a_leader():
     assert informed.state.leader == N2
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("links", "minimum", "verdict"), [(1, 2, "holds"), (2, 1, "holds"), (2, 2, "violated")]
 )

@@ -62,7 +62,7 @@ def copy_elector(module):
     (module / "resourcelock/interface.go").write_text(text)
 
 
-@pytest.mark.release("toolchain")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("go"), reason="needs go")
 def test_the_verdicts_agree_with_the_real_elector(tmp_path):
     module = shutil.copytree(Path(__file__).parent / "client_go", tmp_path / "module")

@@ -84,7 +84,7 @@ def test_settings_that_client_go_rejects_are_rejected(settings):
         KubernetesLease(**settings)
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(("lease", "deadline", "retry"), [(15, 10, 2), (20, 9, 4), (137, 107, 26)])
 def test_the_search_finds_the_longest_safe_reaction_time(lease, deadline, retry):
     model = evolve(MODEL, lease_duration=lease, renew_deadline=deadline, retry_period=retry)
@@ -96,7 +96,7 @@ def test_the_search_finds_the_longest_safe_reaction_time(lease, deadline, retry)
     assert verdicts == ["holds", "violated"]
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_candidates_are_symmetric():
     model, faults = evolve(MODEL, nodes=3), {"partitions": 0, "requests": 0}
     plain = check(model, reduce=False, **faults)

@@ -178,7 +178,7 @@ def test_views() -> None:
     assert MODEL.symmetric() == ((P1, P2),)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_it_takes_one_step_less_than_in_the_published_specification() -> None:
     """There, 13 states are 12 steps: the coordinator decides in a step of its own."""
     (row,) = read(find("non-blocking-commit")).bugs

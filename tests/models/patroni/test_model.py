@@ -53,7 +53,7 @@ def test_a_cancelled_commit_is_acknowledged_without_the_standby():
     assert [outcome.state.acknowledged for outcome in outcomes] == [set(), {(N1, 2)}]
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("setting", "caveat"),
     [
@@ -167,7 +167,7 @@ def test_settings_that_patroni_does_not_run_with_are_rejected(settings):
         Patroni(**settings)
 
 
-@pytest.mark.release(readme=1, ci=6)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("settings", "partitions", "parameter", "longest"),
     [
@@ -201,7 +201,7 @@ def test_a_node_with_a_lost_disk_does_not_lose_a_synchronous_commit():
     check(evolve(STRICT, nodes=2), restarts=1, lost_disks=1, partitions=0).assert_holds()
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("model", [MODEL, evolve(SYNC, nodes=4)])
 def test_the_replicas_are_symmetric(model):
     plain = check(model, reduce=False, partitions=0)

@@ -39,7 +39,7 @@ def accepts(**settings):
     return True
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_model_accepts_the_timeouts_that_patroni_keeps(real):
     config = object.__new__(real("config").Config)
     for ttl, loop_wait, retry_timeout in product((19, 20, 21, 30, 60), range(1, 25), range(1, 25)):
@@ -62,7 +62,7 @@ def test_the_default_overrun_is_the_time_to_reload_the_members_of_etcd(real):
         assert model.overrun_time == ceil(round(seconds, 6)), (retry_timeout, servers)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_watchdog_has_patronis_timeout(real):
     modes = ("off", "automatic", "required")
     for mode, ttl, loop_wait, margin in product(modes, (21, 30), range(1, 16), range(-1, 22, 2)):
@@ -122,7 +122,7 @@ def ha_of(real, model, position, replies, dcs):
     return ha
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("lag", [0, MIB])
 @pytest.mark.parametrize(
     ("synchronous", "leader", "standby"),

@@ -286,7 +286,7 @@ def test_acceptors_are_interchangeable_unless_quorums_name_them() -> None:
     assert report.exploration.counts.distinct == 3308
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_false_claim_of_symmetry_is_refused() -> None:
     @attrs.frozen
     class Claims(Paxos):
@@ -298,7 +298,7 @@ def test_a_false_claim_of_symmetry_is_refused() -> None:
         check(attrs.evolve(plan, protocol=Claims(nodes=2)).searched(symmetry=True))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_bad_numbers_break_the_ballots_one_by_one_too() -> None:
     """Of the bugs, shared numbers also break one_value_per_ballot; to prefer one's own does not."""
     plan = plan_of_bug(CATALOGUE.model, ROWS["two-proposers-share-ballot"])  # type: ignore[arg-type]

@@ -397,6 +397,7 @@ def test_a_match_index_beyond_the_log_is_kept() -> None:
     same(Raft().append_reply(s, AppendReply(2, 1), N2), evolve(s, match=frozenset({(N2, 1)})))
 
 
+@pytest.mark.ci
 def test_replies_of_another_term_or_to_a_former_leader_are_ignored() -> None:
     for s in (server(N1, 2, 2, role=LEADER), server(N1, 1, 1), server(N1, 1, 1, role=CANDIDATE)):
         same(Raft().append_reply(s, AppendReply(1, 1), N2), s)

@@ -144,6 +144,7 @@ def test_views() -> None:
     assert MODEL.symmetric() == ((R1, R2, R3),)
 
 
+@pytest.mark.ci
 def test_its_states_are_the_published_ones() -> None:
     """1,245, and 365 without the termination flags; violated at state 12, step 11."""
     model = BackupManager()

@@ -209,7 +209,7 @@ def test_episodes_need_asynchronous_messages_and_no_shared_component(name, scope
     assert episodes_apply(plan.system(), plan.properties) is applies
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_episodes_get_at_least_half_of_the_work_even_beside_a_property_of_progress():
     protocol = find("raft").build({"nodes": 5})
     wanted = [p for p in protocol.properties if p.name == "election_safety"]
@@ -225,7 +225,7 @@ def test_episodes_get_at_least_half_of_the_work_even_beside_a_property_of_progre
 RAFT = f"{ROOT}/examples/errata/figure8.py:CountsEarlierTerms"
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_a_seed_gives_one_result_with_any_workers_hash_seed_or_memory(command, monkeypatch):
     def result(text):
         facts = json.loads(text)

@@ -68,6 +68,7 @@ def found(report):
     )
 
 
+@pytest.mark.release
 def test_a_deep_finding_ends_the_search_at_once_on_each_engine_and_with_workers(monkeypatch):
     monkeypatch.setattr(episode_schedule, "MIN_STATES", 0)
     monkeypatch.setattr(episode_schedule, "MIN_LENGTH", 1_000)
@@ -168,6 +169,7 @@ def test_a_failure_in_a_row_does_not_wait_for_a_hopeless_base_scope(early, base_
     assert base.grade is Grade.UNDETERMINED
 
 
+@pytest.mark.release
 def test_the_command_of_a_finding_takes_the_kind_of_hunt_that_has_found_it(early):
     table = sb.deep_check(Office(), **NO_FAULTS)._table
     (finding,) = table.findings
@@ -182,6 +184,7 @@ def test_the_command_of_a_finding_takes_the_kind_of_hunt_that_has_found_it(early
     assert "--walks" not in command_of(seed=1, takes_episodes=True)
 
 
+@pytest.mark.release
 def test_the_base_scope_is_continued_if_the_episodes_find_nothing(early, base_searches):
     report = sb.deep_check(Office(), requests=4, **NO_FAULTS)
     assert base_searches == [StopReason("paused"), None]
@@ -193,7 +196,7 @@ def test_a_base_scope_that_ends_soon_is_searched_once(base_searches):
     assert base_searches == [None]
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_episodes_follow_the_walks_in_the_wide_scopes(monkeypatch):
     work = schedule.DEEP_WORK._replace(walks=400_000)
     monkeypatch.setattr(schedule, "DEEP_WORK", work)

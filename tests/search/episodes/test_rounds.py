@@ -145,6 +145,7 @@ def steps_of(search, seed):
     return [(step.name, step.effect) for step in round_.steps], round_.work()
 
 
+@pytest.mark.release
 def test_a_round_does_not_depend_on_the_earlier_ones():
     seeds = {draw_settings(Random(seed)).division: seed for seed in range(60)}
     assert len(seeds) == 6
@@ -177,6 +178,7 @@ def test_the_garbage_collector_pauses_only_during_a_round():
     assert gc.isenabled()
 
 
+@pytest.mark.release
 def test_no_position_has_as_many_steps_as_the_limit(positions):
     Round(raft_search(max_steps=7), Random(0), Recorder()).run(max_work=1_000)
     assert max(len(unrolled(position.trail)[1]) for position in positions) == 6

@@ -32,6 +32,7 @@ def test_the_advised_command_makes_a_hunt_pass(command):
     assert "to accept" not in command.err
 
 
+@pytest.mark.release
 def test_the_advised_command_makes_a_test_pass(command, monkeypatch):
     def hunt():
         model = ballots.Ballot.model(hasty=True, nodes=3)

@@ -55,7 +55,7 @@ class Jamming(SmallRaft):
             super().propose(value, id)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("workers", [1, 2])
 def test_each_cause_of_a_symptom_gets_a_trace(monkeypatch, workers):
     monkeypatch.setattr(findings, "EXTRA_WALKS", 0)

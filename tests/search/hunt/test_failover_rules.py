@@ -61,6 +61,7 @@ def hunt(model, **options):
     return check(model, search="hunt", workers=1, **{"walks": 3} | options)
 
 
+@pytest.mark.ci
 def test_periodic_timers_must_replace_a_dead_leader():
     stuck = simulation(Highest.model(patience=10_000))
     assert "n3 stayed down" in first_stall(stuck.system, stuck.state).text
@@ -74,11 +75,11 @@ def test_a_stored_phase_keeps_all_its_nodes(version):
     assert first_stall(stuck.system, stuck.state) is None
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("rounds", "patience", "version", "is_stuck"),
     [
-        ({}, 500, NEWEST_RECOVERY, False),
+        pytest.param({}, 500, NEWEST_RECOVERY, False, marks=pytest.mark.ci),
         ({}, 10_000, NEWEST_RECOVERY, True),
         ({"rounds": 150}, 500, NEWEST_RECOVERY, True),
         ({}, 500, 3, True),
@@ -134,6 +135,7 @@ class Loyal(Highest):
         self.heard.append(src)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("adapter", "crashes", "is_stuck", "is_tested"),
     [
@@ -151,8 +153,8 @@ def test_a_settled_leader_crashes_if_the_scope_allows_it(adapter, crashes, is_st
     assert phase.has_tested_failover == is_tested
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("name", ["run.trace", "run.json"])
+@pytest.mark.release
+@pytest.mark.parametrize("name", [pytest.param("run.trace", marks=pytest.mark.ci), "run.json"])
 def test_a_failed_failover_replays(command, tmp_path, name):
     model = f"{__file__}:Loyal"
     assert (
@@ -199,6 +201,7 @@ def test_an_accepted_failover_does_not_explain_a_stall_of_all_nodes(changes):
     )
 
 
+@pytest.mark.ci
 def test_json_and_pytest_also_learn_of_an_untested_failover(command):
     command("check", f"{__file__}:Highest", "--search=hunt", "--walks=1", "--crashes=0", "--json")
     assert "no crash" in json.loads(command.out)["untested_failover"]
@@ -222,6 +225,7 @@ def test_the_verdict_says_why_failover_was_not_tested(recovery, options, why):
     assert why in reason
 
 
+@pytest.mark.ci
 def test_a_gate_walks_on_until_a_failover_was_tested(command):
     options = ("--search", "hunt", "--workers", "1", "--walks", "1", "--ci")
     assert command("check", f"{__file__}:Highest", *options) == 0
@@ -248,6 +252,7 @@ class InMemory(Implementation):
         return LeaderView(id=self.id, leads=bool(self.term), term=self.term)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("step", "faults", "verdict"),
     [
@@ -262,6 +267,7 @@ def test_only_a_node_that_never_returns_may_lose_its_term(step, faults, verdict)
     assert check(InMemory.model(step=step), **faults).verdict == verdict
 
 
+@pytest.mark.ci
 def test_an_election_without_terms_gets_advice_on_its_properties(capsys):
     hunt(declaring(properties=ELECTION).model(), walks=1)
     assert "one_leader if" in capsys.readouterr().err
@@ -269,6 +275,7 @@ def test_an_election_without_terms_gets_advice_on_its_properties(capsys):
     assert "check one_leader" in report.traces["election_safety"].reason
 
 
+@pytest.mark.ci
 def test_a_finding_that_was_accepted_with_the_earlier_wording_stays_accepted(tmp_path):
     model = declaring(properties=(election_safety,), recovery=None).model(patience=1)
     reason = hunt(model, walks=20, crashes=0, findings=tmp_path).traces["election_safety"].reason

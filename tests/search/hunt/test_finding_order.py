@@ -3,6 +3,8 @@
 import re
 from types import SimpleNamespace
 
+import pytest
+
 from splitbrain import Implementation, Recovery, check, invariant, timeout
 from splitbrain.checks.hunt_runner import findings as hunt_findings
 from splitbrain.checks.hunt_runner import groups as hunt_groups
@@ -58,6 +60,7 @@ def test_a_violation_precedes_one_trace_for_each_exception_and_stall(command):
     assert printed(command).count("no_panic") == 2
 
 
+@pytest.mark.release
 def test_accepting_one_finding_of_a_group_does_not_hide_another(command, tmp_path):
     command(*HUNT, "--findings", tmp_path)
     (tmp_path / "accepted").mkdir()

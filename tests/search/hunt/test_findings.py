@@ -40,6 +40,7 @@ def hunt(command, monkeypatch, tmp_path):
     return hunt
 
 
+@pytest.mark.release
 def test_a_finding_keeps_only_the_settings_that_it_needs(hunt, command):
     assert hunt("hasty", "--out=run.trace") == 12
     assert "the run of election_safety needs hasty=true parameters that varied" in hunt.text
@@ -59,6 +60,7 @@ def test_a_parameter_that_the_user_sets_stays_fixed(hunt):
     assert "varied: colour parameters that never varied: nodes, hasty, fixed" in hunt.text
 
 
+@pytest.mark.release
 def test_workers_draw_the_same_settings_and_know_the_baseline(hunt, monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
@@ -73,6 +75,7 @@ class TwoStalls(stores.Store):
     recovery = Recovery(periodic="resend", write="put", goal=lambda views: False, rounds=20)
 
 
+@pytest.mark.release
 def test_a_stuck_cluster_does_not_hide_another_and_no_walk_counts_twice():
     report = check(TwoStalls.model(bug="silent"), search="hunt", walks=12, time_limit=3600)
     stages = {name: trace.recovery.stage.split()[0] for name, trace in report.traces.items()}
@@ -123,7 +126,7 @@ def test_a_clean_hunt_passes_only_with_the_option(hunt, command):
     assert (report["verdict"], report["ci"]["passed"], command.err) == ("undetermined", True, "")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("bugs", "code", "reason"),
     [
@@ -140,6 +143,7 @@ def test_a_hunt_that_shows_nothing_or_a_bug_fails(hunt, bugs, code, reason):
         check(ballots.Ballot.model(), search="hunt", walks=12, time_limit=3600).assert_passes()
 
 
+@pytest.mark.release
 def test_a_violation_that_does_not_repeat_is_saved_with_its_first_difference(hunt):
     assert hunt("twice random", "--out=run.trace", walks=12) == 14
     assert "No violation was found" not in hunt.text
@@ -170,6 +174,7 @@ def test_a_missing_temporary_folder_does_not_hide_that_violation(hunt, monkeypat
     assert "the run was not saved" in hunt.text
 
 
+@pytest.mark.release
 def test_a_saved_run_is_replayed_before_any_walk(hunt):
     assert hunt("hasty", "--findings=found") == 12
     assert hunt("hasty", "--findings=found", "--seed=9") == 12
@@ -207,7 +212,7 @@ def test_a_saved_run_passes_after_a_fix_unless_it_cannot_be_followed(hunt):
     assert "cannot be followed (step " in hunt.text
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("known", "later"),
     [
@@ -226,6 +231,7 @@ def test_another_finding_of_an_accepted_property_fails(hunt, known, later):
     assert hunt(later, *options, walks=300) == 12
 
 
+@pytest.mark.release
 def test_a_stuck_cluster_can_be_accepted(hunt):
     options = {"adapter": stores.__file__, "walks": 15}
     assert hunt("", "--set=bug=silent", "--findings=found", "--accept", "--ci", **options) == 0
@@ -251,6 +257,7 @@ def test_the_self_test_warns_and_the_hunt_still_runs(hunt, command):
     assert "is not deterministic" in hunt.text
 
 
+@pytest.mark.release
 def test_the_self_test_names_the_stage_that_fails_without_faults(capsys):
     check(TwoStalls.model(), search="hunt", walks=1)
     assert "without faults did not reach the adapter's goal: check" in capsys.readouterr().err
@@ -281,6 +288,7 @@ def test_the_self_test_repeats_no_walk_after_its_time_is_spent(monkeypatch):
     assert len(repetitions) == 1
 
 
+@pytest.mark.release
 def test_a_property_is_evaluated_during_a_partition():
     scheduler = new_scheduler(SmallRaft.model(), partitions=1)
     walk = scheduler.walk

@@ -29,6 +29,7 @@ from tests.support.clock import Clock
 from tests.support.one_property import checked, stated
 from tests.support.output_schema import VALIDATOR
 from tests.support.places import ROOT
+from tests.tiers.markers import marked
 
 
 def hunted(row, nodes, walks=3_000, control=False, **options):
@@ -55,6 +56,7 @@ def assert_walks_are_runs(system, walks):
     return kinds
 
 
+@pytest.mark.release
 def test_every_step_is_one_of_the_system_and_every_kind_occurs():
     kinds = set()
     for seed in range(120):
@@ -66,8 +68,14 @@ def test_every_step_is_one_of_the_system_and_every_kind_occurs():
     }  # fmt: skip
 
 
-@pytest.mark.release(ci=7)
-@pytest.mark.parametrize("name", [model.name for model in installed()])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "name",
+    marked(
+        [model.name for model in installed()],
+        ci=["bully", "elasticsearch-shards", "eureka-cluster"],
+    ),
+)
 def test_every_step_of_a_shipped_model_is_one_of_the_system(name):
     protocol = find(name).build({})
     assert assert_walks_are_runs(System(protocol, change_environment(protocol.world(), {})), 5)
@@ -87,7 +95,7 @@ def replayed(system, start, moves):
     return states
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("row", ["raft/vote-without-log", "paxos/acceptor-loses-disk"])
 def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
     report = hunted(row, 7)
@@ -101,7 +109,7 @@ def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
         assert any(map(monitor.on_state, states)) == (at == len(moves))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("row", TUNED_ROWS)
 def test_a_control_is_never_violated_and_never_holds(row):
     report = hunted(row, 5, walks=40, control=True)
@@ -114,8 +122,8 @@ def with_workers(monkeypatch):
     monkeypatch.delenv(MARK)
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("until", ["violated", "decided"])
+@pytest.mark.release
+@pytest.mark.parametrize("until", [pytest.param("violated", marks=pytest.mark.ci), "decided"])
 def test_a_seed_gives_the_same_finding_with_any_number_of_workers(with_workers, capsys, until):
     row, found = "paxos/own-value-beats-accepted", set()
     for seed in 1, 2:
@@ -127,7 +135,7 @@ def test_a_seed_gives_the_same_finding_with_any_number_of_workers(with_workers, 
     assert not capsys.readouterr().err
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("command", [["/nowhere/python"], ["false"]], ids=["absent", "dies"])
 def test_the_walks_of_a_lost_worker_are_taken(with_workers, monkeypatch, capsys, command):
     monkeypatch.setattr(job_process, "interpreter", lambda *_: (command, None))
@@ -136,7 +144,7 @@ def test_the_walks_of_a_lost_worker_are_taken(with_workers, monkeypatch, capsys,
     assert "warning: " in capsys.readouterr().err
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("model", ["majority_vote.py", "implementations/server.py"])
 def test_workers_load_the_code_of_a_user(with_workers, command, model):
     found = command.json(
@@ -162,6 +170,7 @@ def test_a_finding_replays(command, tmp_path):
     assert command("replay", tmp_path / "found.trace") == 0
 
 
+@pytest.mark.release
 def test_continue_reports_each_property(command):
     words = "raft:VotesWithoutLog", "--set", "start=settled", "--search", "hunt", "--walks", 300
     words += "--workers", 1
@@ -175,6 +184,7 @@ def test_continue_reports_each_property(command):
     assert "holds" not in {prop["verdict"] for prop in every["properties"]}
 
 
+@pytest.mark.release
 def test_the_report_names_unreached_events(command):
     assert command("check", "raft", "--search", "hunt", "--walks", 30, "--workers", 1) == 20
     assert "30 walks" in command.out and "never reached: PreVote" in command.out
@@ -239,7 +249,7 @@ def test_the_depth_limits_a_walk():
     assert checked(Counting(), prop, search="hunt", walks=200, depth=8).verdict == "undetermined"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("row", ["raft/counting-commits-earlier-term", "raft/vote-by-length-only"])
 def test_rivals_find_bugs_that_need_several_terms(row):
     plan, _ = plan_of(row, 9)

@@ -50,6 +50,7 @@ def fault(scheduler, kind, node):
     assert scheduler.attempt_any(scheduler.table.faults(kind), node)
 
 
+@pytest.mark.ci
 def test_half_of_the_nodes_is_no_quorum():
     scheduler = new_scheduler(SmallRaft.model(nodes=4))
     assert {len(core) for core in cores(scheduler)} == {3, 4}
@@ -70,6 +71,7 @@ def test_an_outdated_configuration_counts_only_at_a_voter(old_voters, is_quorum)
     assert Membership(with_leader(changing).walk).is_quorum([0, 2]) == is_quorum
 
 
+@pytest.mark.ci
 def test_a_node_stays_down_only_if_the_budget_has_a_crash_left():
     assert cores(with_leader(crashes=0)) == {ALL}
     scheduler = with_leader(crashes=1)
@@ -162,6 +164,7 @@ class FollowersIgnoreReads(SmallRaft):
             self.refuse(operation["id"])
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("adapter", "stage"),
     [
@@ -176,6 +179,7 @@ def test_the_phase_follows_its_own_requests(adapter, stage):
     assert missing_stage(adapter) == stage
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("adapter", "stage", "name"),
     [
@@ -190,6 +194,7 @@ def test_a_stage_is_required_unless_it_is_waived(adapter, stage, name):
     assert missing_stage(declaring(adapter, waive=name)) is None
 
 
+@pytest.mark.ci
 def test_a_follower_must_answer_or_refuse_a_read():
     assert "waits for n3;" in phase_after(with_leader(FollowersIgnoreReads)).run().text
 
@@ -208,6 +213,7 @@ class RemovesN3(SmallRaft):
             super().send(peer, *message)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("adapter", "learners", "stage"),
     [
@@ -222,6 +228,7 @@ def test_a_learner_owes_progress_and_a_removed_node_does_not(adapter, learners, 
     assert missing_stage(adapter) == stage
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("result", "stage"), [({1}, None), (set(), progress.GOAL), ("a reason", progress.GOAL)]
 )
@@ -229,6 +236,7 @@ def test_a_goal_may_be_truthy(result, stage):
     assert missing_stage(declaring(goal=lambda views: result)) == stage
 
 
+@pytest.mark.ci
 def test_the_read_does_not_disturb_a_goal():
     assert missing_stage(declaring(goal=lambda views: len(views[0].log) == 2)) is None
 
@@ -284,6 +292,7 @@ def test_random_numbers_differ_between_the_events_of_a_hunt():
     assert phase_after(new_scheduler(RandomTimeouts.model())).run() is None
 
 
+@pytest.mark.ci
 def test_stalls_are_grouped_by_symptom_and_a_known_one_ends_early():
     voters = {"voters": lambda view: [{"n1", "n2"}], "learners": lambda view: {"n3"}}
     adapters = (
@@ -298,6 +307,7 @@ def test_stalls_are_grouped_by_symptom_and_a_known_one_ends_early():
     assert (stall.group, len(stall.round_starts)) == (groups[1], SYMPTOM_ROUNDS)
 
 
+@pytest.mark.ci
 def test_repeating_steps_show_the_range_of_a_number_that_varies():
     lines = [
         "n1 ask(term 9, last 2)",

@@ -131,7 +131,6 @@ def test_a_misleading_sample_is_dismissed(ticks_in_turn):
     assert "no violation within the scope" in notes_of(report)
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("adapter", [JumpsInDriver, PanicsInDriver])
 def test_a_violation_that_only_the_driver_saw_is_no_finding_and_no_pass(adapter, monkeypatch):
     monkeypatch.setattr(Sampler, "is_available", True)
@@ -141,7 +140,7 @@ def test_a_violation_that_only_the_driver_saw_is_no_finding_and_no_pass(adapter,
     assert "inside the driver, but not when" in gate(report).reasons[0]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("adapter", [JumpsInDriver, PanicsInDriver])
 def test_a_depth_limit_does_not_hide_a_violation_within_it(adapter, monkeypatch):
     monkeypatch.setattr(Sampler, "is_available", True)
@@ -194,7 +193,6 @@ def test_a_scope_that_plans_cannot_express_is_not_sampled():
     assert not can_sample(hunt_plan(Counting.model(), timing="synchronous").system())
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize("stepwise_walks", [0, 100])
 def test_a_history_that_is_too_long_is_neither_an_error_nor_a_pass(stepwise_walks, monkeypatch):
     monkeypatch.setattr(shares, "FIRST_STEPWISE_WALKS", stepwise_walks)
@@ -308,7 +306,6 @@ class Ambitious(SmallRaft):
     recovery = attrs.evolve(SmallRaft.recovery, goal=lambda views: "never")
 
 
-@pytest.mark.release(ci=5)
 @pytest.mark.parametrize(
     ("adapter", "core", "stage"),
     [
@@ -417,6 +414,7 @@ def test_equal_messages_at_the_start_stay_apart_in_a_set_network():
     assert [ordinal for _, _, _, ordinal, _ in walk.trail] == [0, 1]
 
 
+@pytest.mark.release
 def test_familiar_suspicions_keep_a_share_of_the_work():
     triage = Triage()
     triage.record_familiar(100)

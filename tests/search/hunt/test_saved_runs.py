@@ -90,7 +90,7 @@ def edit(pattern, replacement):
     path.write_text(text, "utf-8")
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize("is_accepted", [False, True])
 @pytest.mark.parametrize(
     ("saved", "now"),
@@ -107,11 +107,11 @@ def test_the_same_failure_no_failure_and_another(saved, now, is_accepted):
     assert code == 12 and "now fails in another way" in notes
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("pattern", "replacement", "obstacle"),
     [
-        ("n1 begin", "n1 start", "step 1: not possible"),
+        pytest.param("n1 begin", "n1 start", "step 1: not possible", marks=pytest.mark.ci),
         ("n1 ping", "n1 hello", "step 2: not possible"),
         (r"2(  n2 .* ping\n)", r"2\1 3\1", "step 3: not possible"),
         ("bug =", "fault =", "the adapter has no parameter fault"),
@@ -144,6 +144,7 @@ class Asserts(Pinger):
         raise AssertionError from None
 
 
+@pytest.mark.release
 def test_exceptions_without_a_message_differ_by_their_source():
     hunt(Asserts, bug="first")
     accept()
@@ -151,12 +152,14 @@ def test_exceptions_without_a_message_differ_by_their_source():
     assert hunt(Asserts, bug="second")[0] == 12
 
 
+@pytest.mark.release
 def test_a_delivery_that_always_panics_is_no_evidence():
     hunt(Asserts)
     accept()
     assert hunt(Asserts)[0] == 21
 
 
+@pytest.mark.release
 def test_an_accepted_stall_must_keep_the_reason_of_its_goal():
     reasons = ["n1 lags"]
 
@@ -175,7 +178,7 @@ class Brief(Store):
     recovery = Recovery(periodic="resend", write="put", rounds=20)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("has_symptom", [False, True])
 def test_an_accepted_stall_must_keep_its_symptom(has_symptom):
     options = {"bug": "silent", "properties": ("recovers",)}
@@ -205,7 +208,7 @@ def with_option(first, second):
     return Varied
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "values",
     [

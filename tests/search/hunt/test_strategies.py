@@ -60,12 +60,12 @@ class Compacting(SmallRaft):
         super().replicate(peer)
 
 
+@pytest.mark.release
 def test_failovers_find_a_bug_that_needs_four_terms(finds):
     assert finds(Failovers, hunt_plan(CommitsEarlierTerms.model()), 40)
     assert not finds(Failovers, hunt_plan(SmallRaft.model()), 10)
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("strategy", [Straggler, Absence, LongWalk])
 def test_a_straggler_misses_writes_and_an_admin_event(finds, strategy):
     assert finds(strategy, hunt_plan(Compacting.model()), 60)
@@ -88,7 +88,6 @@ def test_factions_find_the_mistake_of_one_node_among_seven(finds, row):
     assert finds(Factions, plan_of(row, 7)[0], 150)
 
 
-@pytest.mark.release(ci=5)
 @pytest.mark.parametrize("nodes", [1, 2, 4])
 @pytest.mark.parametrize("network", ["bag", "fifo", "set"])
 def test_every_step_of_every_strategy_is_one_of_the_system(nodes, network):
@@ -181,6 +180,7 @@ def test_an_extent_limits_settling(extent, deliveries):
     assert scheduler.walk.steps_taken == 1 + deliveries
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("network", ["bag", "fifo"])
 def test_a_plan_elects_rivals_without_replicating_their_entries(network):
     plan = builder_for(new_scheduler(SmallRaft.model(), network=network, crashes=0))
@@ -277,7 +277,7 @@ def test_in_a_split_vote_no_message_precedes_the_second_timeout():
     assert [action.name for action, _ in scheduler.walk.run[1:3]] == ["campaign"] * 2
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("row", ["raft/old-leader-overwrites-log", "raft/heartbeat-clears-vote"])
 def test_rechecking_only_changes_agrees_with_checking_everything(row):
     plan, _ = plan_of(row, 3)
@@ -319,6 +319,7 @@ def test_the_leader_is_sometimes_the_pivot_of_the_factions():
     assert {0} < pivots
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("scenario", [Clients.read_at_new_leader, Clients.read_after_reboot])
 def test_a_read_waits_for_the_election_of_a_new_leader(scenario):
     for seed in range(4):

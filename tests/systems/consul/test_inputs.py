@@ -103,7 +103,7 @@ SIZES = {
 }
 
 
-@pytest.mark.release(readme=2, ci=15)
+@pytest.mark.ci
 @pytest.mark.parametrize(("files", "nodes", "expect"), SIZES.values(), ids=SIZES)
 def test_size_and_bootstrap(tmp_path, files, nodes, expect):
     assert not problems(write(tmp_path, files))
@@ -113,7 +113,6 @@ def test_size_and_bootstrap(tmp_path, files, nodes, expect):
     assert bool(check.spec.single) == (nodes == 1)
 
 
-@pytest.mark.ci(readme=7)
 @pytest.mark.parametrize(
     ("files", "expected"),
     [
@@ -139,7 +138,6 @@ def test_parameters(tmp_path, files, expected):
     assert prepared.checks[0].values.items() >= expected.items()
 
 
-@pytest.mark.release(readme=7, ci=23)
 @pytest.mark.parametrize(
     ("files", "line", "message"),
     [
@@ -209,6 +207,7 @@ def test_clients_and_other_programs_are_ignored(tmp_path, files):
     assert not problems(tmp_path)
 
 
+@pytest.mark.ci
 def test_lists_of_peers_must_agree(tmp_path):
     write(tmp_path, {"a.txt": PEERS, "b.txt": PEERS.replace("false", "true")})
     assert any("these voters differ" in problem.message for problem in problems(tmp_path))
@@ -219,6 +218,7 @@ def test_datacenters_are_separate_clusters(tmp_path):
     assert [p.checks[0].values["nodes"] for p in audited(write(tmp_path, files))] == [1, 1]
 
 
+@pytest.mark.ci
 def test_servers_without_joins_may_never_meet(tmp_path):
     (prepared,) = audited(write(tmp_path, compose(*["agent -server -bootstrap-expect=3"] * 3)))
     assert [case["joined"] for case in prepared.checks[0].cases()] == [True, False]
@@ -239,6 +239,7 @@ def test_the_raft_configuration_of_the_http_api_gives_the_voters(tmp_path):
     assert prepared.checks[0].values["nodes"] == 3 and not problems(tmp_path)
 
 
+@pytest.mark.ci
 def test_a_server_in_bootstrap_mode_without_joins_is_alone(tmp_path):
     text = 'server = true,\nbootstrap = true\ndata_dir = "/opt/consul"\n'
     (prepared,) = audited(write(tmp_path, {"consul.hcl": text}))
@@ -296,7 +297,6 @@ def per_host(extra):
     return {f"h{n}/c.hcl": f'{text}bind_addr = "10.0.0.{n}"\n{extra.format(n)}' for n in "123"}
 
 
-@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize(
     ("files", "message"),
     [

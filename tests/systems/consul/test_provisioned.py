@@ -89,7 +89,6 @@ READ = {
 }
 
 
-@pytest.mark.release(ci=7)
 @pytest.mark.parametrize("files", READ.values(), ids=READ)
 def test_three_servers_that_expect_three(tmp_path, files):
     (cluster,) = audited(write(tmp_path, files))

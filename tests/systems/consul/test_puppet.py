@@ -91,7 +91,6 @@ def test_the_class_gives_the_servers(tmp_path, files, expect):
     assert "other resources" in cluster.target.cluster.doubt
 
 
-@pytest.mark.release(ci=5)
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
 def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     clusters = audited(write(tmp_path, files))

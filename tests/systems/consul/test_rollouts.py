@@ -78,7 +78,7 @@ def test_autopilot_settings_count_only_at_the_first_bootstrap(tmp_path, setting,
     assert any("first bootstrap" in note for note in check.spec.assumptions) is stated
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.parametrize(("version", "warns"), [("1.16.6", True), ("1.21", False)])
 def test_a_release_without_pre_vote_gets_a_warning_with_a_trace(tmp_path, version, warns):
     check = check_of(tmp_path, three(image=f"hashicorp/consul:{version}"))

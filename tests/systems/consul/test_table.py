@@ -36,11 +36,11 @@ def slow(*values):
     return pytest.param(*values, marks=pytest.mark.release)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("row", "values", "columns", "rule"),
     [
-        ("startup", {EXPECT: "1"}, BOTH, "several-bootstraps"),
+        pytest.param("startup", {EXPECT: "1"}, BOTH, "several-bootstraps", marks=pytest.mark.ci),
         ("startup", {EXPECT: "0"}, {"availability"}, "no-bootstrap"),
         ("startup", {EXPECT: "5"}, {"availability"}, "no-bootstrap"),
         ("startup", {"joined": False}, {"availability"}, "no-bootstrap"),
@@ -94,7 +94,7 @@ def test_pre_vote_keeps_an_isolated_server_from_campaigning():
     assert verdicts == ["vacuous", "holds"]
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "text",
     [
@@ -122,7 +122,7 @@ def test_reduced_bootstrap_splits_like_the_real_one(text):
         assert verdict == ("violated" if can_split(real) else "holds")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("nodes", "row"),
     [(4, "node-down"), (4, "restart"), (4, "partition"), (5, "node-down"), (5, "restart")],

@@ -176,7 +176,6 @@ REFUSED = {
 }
 
 
-@pytest.mark.release(readme=7, ci=37)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name):
     text, expected = READ[name]
@@ -184,7 +183,6 @@ def test_parameters(name):
     assert {key: values[key] for key in expected} == expected
 
 
-@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize("problem", REFUSED)
 def test_no_verdict(problem):
     message = refusal(REFUSED[problem])
@@ -221,7 +219,7 @@ def test_a_list_that_names_another_node_implies_at_least_two():
     assert [(case["nodes"], case[LISTS]) for case in cases] == [(2, "2"), (3, "2")]
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_a_lone_container_with_seed_hosts_needs_a_list():
     text = f"services:\n  a:\n    image: elasticsearch:7.17.0\n    environment:\n      {SEEDS}: a\n"
     assert judged(read(text)).exit_code == 12
@@ -240,6 +238,7 @@ def test_warnings():
     assert target.system.product(target.cluster) == "OpenSearch"
 
 
+@pytest.mark.ci
 def test_other_programs_of_the_stack_are_no_nodes(tmp_path):
     files = {
         "logstash.yml": "node.name: a\npath.data: /x\nxpack.monitoring.elasticsearch.hosts: [es]",
@@ -257,7 +256,7 @@ def test_replicas_of_a_single_node_are_separate_clusters():
     assert check_of(f"{CHART}extraEnvs: {variables}").values[LISTS] == "self"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("version", ["6.8.0", "8.15.0"])
 @pytest.mark.parametrize(
     ("counts", "status"),
@@ -270,7 +269,7 @@ def test_a_zone_with_a_majority_is_a_single_point_of_failure(version, counts, st
     assert {*cells.values()} <= {"holds", "known limit", status}
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "rule"),
     [
@@ -311,6 +310,7 @@ def test_nodes_that_list_each_other_need_one_cluster_name(tmp_path):
     assert "must be the same on every node" in cluster.problems[0].message
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("archives", "version"), [("2.4.6", "2.x"), ("2.4.6 6.8.0", None), ("7.1.0", None)]
 )
@@ -335,6 +335,7 @@ def test_a_script_for_each_role(tmp_path):
     assert cluster.checks[0].values["nodes"] == 3
 
 
+@pytest.mark.ci
 def test_the_bootstrap_list_joins_the_files_of_nodes_without_seed_hosts(tmp_path):
     head, *services = compose({SEEDS: "", "discovery.seed_providers": "file"}).splitlines()
     files = {f"node{n}.yml": f"{head}\n{service}\n" for n, service in enumerate(services)}

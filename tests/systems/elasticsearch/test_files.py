@@ -17,7 +17,6 @@ ROWS += [
 ]
 
 
-@pytest.mark.release(ci=87)
 @pytest.mark.parametrize(("file", "expected"), ROWS)
 def test_sizes_and_versions(file, expected):
     if expected.exit == 10:
@@ -32,7 +31,7 @@ def test_sizes_and_versions(file, expected):
     assert check.spec.single or versions == expected.versions
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("file", "expected"), [row for row in ROWS if row.values[1].exit != 10])
 def test_verdict(file, expected, command):
     assert command("check", "elasticsearch", "--config", file, "--workers", 1) == expected.exit

@@ -33,7 +33,7 @@ def assert_agreement(cells, models, rows):
             assert real == ((row, question) in cells), (row, question)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("nodes", "quorum"), [(n, q) for n in (3, 4, 5) for q in range(1, n + 1)])
 def test_zen(nodes, quorum):
     given = {"nodes": nodes, "minimum_master_nodes": quorum}
@@ -42,7 +42,7 @@ def test_zen(nodes, quorum):
     assert_agreement(violated_cells("node.ingest: true", **given), models, rows)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("voting_only", ["none", "4", "3,4", "2,3,4"])
 def test_zen2(voting_only):
     given = {"nodes": 4, "voting_only": voting_only, "initial_master_nodes": "none"}
@@ -51,8 +51,17 @@ def test_zen2(voting_only):
     assert_agreement(cells, [model], ("node-down", "restart", "partition"))
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("lists", ["1", "self", "1,2", "1,2/none/3,4/none", "1,2/none/2,3/none"])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "lists",
+    [
+        pytest.param("1", marks=pytest.mark.ci),
+        "self",
+        "1,2",
+        "1,2/none/3,4/none",
+        "1,2/none/2,3/none",
+    ],
+)
 def test_zen2_bootstrap(lists):
     given = {"nodes": 4, "initial_master_nodes": lists}
     split = ("startup", "split-brain") in violated_cells("node.roles: master", **given)

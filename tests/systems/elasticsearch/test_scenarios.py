@@ -93,7 +93,7 @@ def test_two_voters_do_not_outlive_a_read_only_disk():
     assert violations(check_of(compose()), "disk-stall", nodes=2) == {"availability": "no-quorum"}
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_rollout_without_volumes_needs_the_gate():
     check = check_of(eck({"count": 3}))
     lost = {"ephemeral": "all", "ephemeral_copies": 2}

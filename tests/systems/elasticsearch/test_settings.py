@@ -24,7 +24,7 @@ def size(*texts):
     return found.least, found.most
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("files", "without", "setting", "with_it"),
     [
@@ -56,7 +56,6 @@ def test_a_node_that_does_not_rejoin_elects_from_its_own_list(command):
         assert command("check", "elasticsearch", *options) == expected
 
 
-@pytest.mark.ci(readme=11)
 @pytest.mark.parametrize(
     ("entries", "nodes"),
     [
@@ -79,7 +78,6 @@ def test_seed_hosts_give_the_size(entries, nodes):
     assert size(f"{HOSTS}: {entries}") == nodes
 
 
-@pytest.mark.ci(readme=8)
 @pytest.mark.parametrize(
     ("own", "hosts", "nodes"),
     [
@@ -209,6 +207,7 @@ def test_warnings(text, warning):
     assert warning in warnings(text)
 
 
+@pytest.mark.ci
 def test_files_are_nodes_if_they_are_named_or_several_vote():
     vote, other = f"{HOSTS}: a, b, c\n", f"node.master: false\n{HOSTS}: a, b, c\n"
     named = [f"node.name: n{n}\n" for n in range(4)]

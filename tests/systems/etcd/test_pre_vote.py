@@ -11,6 +11,7 @@ from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
 from splitbrain.models.systems.etcd.scenarios import scenarios
 from tests.support.systems import configured
+from tests.tiers.markers import marked
 
 FILE = Path(__file__).parent / "contract/recommended-3/etcd.conf.yml"
 
@@ -30,8 +31,8 @@ def substitutes(size, values):
                 yield from () if search.real_size else (search,)
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize("size", range(2, 8))
+@pytest.mark.release
+@pytest.mark.parametrize("size", marked(range(2, 8), ci=[2]))
 def test_a_search_with_pre_vote_never_holds_for_a_cluster_without_it(size):
     (check,) = configured("etcd", FILE, nodes=size, pre_vote=False).checks
     values, searcher = next(check.cases()), Searcher()

@@ -254,7 +254,6 @@ REJECTED = {
 }
 
 
-@pytest.mark.release(readme=7, ci=38)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]
@@ -269,7 +268,6 @@ def problems_of(path):
         return str(error)
 
 
-@pytest.mark.ci(readme=9)
 @pytest.mark.parametrize("message", REJECTED)
 def test_errors_have_a_location(tmp_path, message):
     (name,) = files = REJECTED[message]
@@ -341,7 +339,7 @@ def test_discovery_leaves_the_size_open(tmp_path):
     assert [case["nodes"] for case in check.cases()] == [2, 3, 4, 5]
 
 
-@pytest.mark.ci(readme=7)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("files", "rules"),
     [
@@ -459,11 +457,13 @@ def test_an_unknown_image_with_a_member_list_is_assumed_to_pass_its_flags_on(tmp
     assert "example/etcd passes its settings" in prepared.target.cluster.doubt
 
 
+@pytest.mark.ci
 def test_an_official_image_without_a_release_is_read(tmp_path):
     (prepared,) = audited(write(tmp_path, compose(image="quay.io/coreos/etcd:latest")))
     assert prepared.checks[0].values["nodes"] == 3 and not prepared.problems
 
 
+@pytest.mark.ci
 def test_a_claim_that_is_never_mounted_keeps_no_data(tmp_path):
     (stateful_set,) = (d for d in yaml.safe_load_all(STATEFUL_SET) if d["kind"] == "StatefulSet")
     stateful_set["spec"]["volumeClaimTemplates"] = [{"metadata": {"name": "unused"}}]

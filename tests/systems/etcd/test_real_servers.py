@@ -8,7 +8,7 @@ import pytest
 from tests.systems.etcd.etcd_servers import Members
 
 pytestmark = [
-    pytest.mark.release("server"),
+    pytest.mark.release,
     pytest.mark.skipif(not (shutil.which("etcd") and shutil.which("etcdctl")), reason="needs etcd"),
 ]
 

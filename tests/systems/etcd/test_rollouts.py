@@ -54,7 +54,7 @@ def test_the_probe_decides_the_gate(tmp_path, path, gate):
     assert values_of(tmp_path, files)["gate"] == gate
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "warns"), [("3.1.11", True), ("3.4.23", True), ("3.5.9", False)]
 )

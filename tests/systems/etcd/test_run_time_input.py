@@ -13,6 +13,7 @@ from tests.systems.etcd.deployments import (
     resource,
     unusual,
 )
+from tests.tiers.markers import marked
 
 FORCE, FORCED = "ETCD_FORCE_NEW_CLUSTER=true\n", {"force_new_cluster": "true"}
 TEMPLATE = """ETCD_NAME={{ inventory_hostname }}
@@ -135,8 +136,10 @@ UNDECIDED = {
 }
 
 
-@pytest.mark.release(ci=6)
-@pytest.mark.parametrize("name", READ)
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "name", marked(READ, ci=["after a probe", "the version of a library", ".env on the host"])
+)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]
     (prepared,) = audited(write(tmp_path, files))

@@ -26,7 +26,6 @@ def initials(cells):
     return "".join(cell.status[0] for cell in cells)
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("scenario", "settings", "expected", "rule"),
     [
@@ -85,11 +84,11 @@ def test_cells(scenario, settings, expected, rule):
     assert {cell.finding.rule for cell in cells if cell.finding} == {rule} - {None}
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "settings",
     [
-        {"initial_cluster": "1/2/3"},
+        pytest.param({"initial_cluster": "1/2/3"}, marks=pytest.mark.ci),
         {"tokens": "a/b/c"},
         {"atomic_apply": False},
         {"existing": "true", "ephemeral": "true"},
@@ -103,22 +102,32 @@ def test_errors_have_a_verified_fix(settings):
     assert "undetermined" not in {cell.status for cell in table.cells}
 
 
-@pytest.mark.release(ci=1, cases=5)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scenario", "settings"),
     [
         ("node-down", {"nodes": 4}),
         ("partition", {"nodes": 4}),
-        ("restart", {"nodes": 5, "initial_cluster": "true/true/true/true/", "ephemeral": "1"}),
+        pytest.param(
+            "restart",
+            {"nodes": 5, "initial_cluster": "true/true/true/true/", "ephemeral": "1"},
+            marks=pytest.mark.soak,
+        ),
         ("node-down", {"nodes": 5}),
-        ("rolling-restart", {"nodes": 4}),
-        ("two-down", {"nodes": 5}),
+        pytest.param("rolling-restart", {"nodes": 4}, marks=pytest.mark.soak),
+        pytest.param("two-down", {"nodes": 5}, marks=pytest.mark.soak),
         ("restart", {"nodes": 4, "ephemeral": "true"}),
-        ("restart", {"nodes": 4, "force_new_cluster": "true"}),
-        ("node-down", {"nodes": 5, "initial_cluster": "true/true/true//"}),
+        pytest.param("restart", {"nodes": 4, "force_new_cluster": "true"}, marks=pytest.mark.soak),
+        pytest.param(
+            "node-down", {"nodes": 5, "initial_cluster": "true/true/true//"}, marks=pytest.mark.soak
+        ),
         ("restart", {"nodes": 5, "initial_cluster": "true/true/true//", "ephemeral": "1"}),
-        ("restart", {"nodes": 3, "ephemeral": "2"}),
-        ("restart", {"initial_cluster": "1/1,2/1,2,3", "existing": "2,3", "ephemeral": "1"}),
+        pytest.param("restart", {"nodes": 3, "ephemeral": "2"}, marks=pytest.mark.soak),
+        pytest.param(
+            "restart",
+            {"initial_cluster": "1/1,2/1,2,3", "existing": "2,3", "ephemeral": "1"},
+            marks=pytest.mark.soak,
+        ),
     ],
     ids=str,
 )

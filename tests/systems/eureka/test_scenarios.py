@@ -24,11 +24,16 @@ def violated(scenario, changes, largest=3):
     return " ".join(cell.question for cell in cells if cell.verdict == "violated")
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [
-        ("startup", {"nodes": 3, "peers": "2/3/1"}, "split-brain availability"),
+        pytest.param(
+            "startup",
+            {"nodes": 3, "peers": "2/3/1"},
+            "split-brain availability",
+            marks=pytest.mark.ci,
+        ),
         ("startup", {"peers_found": False}, "split-brain availability"),
         ("startup", {"enable_self_preservation": False}, ""),
         ("restart", {"registry_sync_retries": 0}, ""),
@@ -55,7 +60,7 @@ def test_each_fact_changes_its_cell(scenario, changes, expected):
     assert violated(scenario, changes) == expected
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("scenario", ["startup", "node-down", "restart"])
 @pytest.mark.parametrize("peers", ["", "2/3/4/1", "2,3,4/1,3,4/1,2,4/1,2"])
 def test_reduced_and_real_clusters_agree(scenario, peers):

@@ -45,7 +45,6 @@ def at(host, port=8761):
     return f"eureka.instance.hostname: {host}\nserver.port: {port}\n"
 
 
-@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("text", "nodes", "peers_found"),
     [
@@ -124,7 +123,7 @@ def test_a_misspelt_zone_has_no_effect(tmp_path):
     assert check.values["peers"].startswith("/")
 
 
-@pytest.mark.ci(readme=7)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "text",
     [
@@ -196,6 +195,7 @@ def test_other_applications_are_skipped(tmp_path):
     ).found
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("line", "variable", "expected"),
     [
@@ -229,6 +229,7 @@ def test_the_default_url_can_complete_a_pair(tmp_path):
     assert found(tmp_path, files, "nodes", "peers") == [(2, None)]
 
 
+@pytest.mark.ci
 def test_a_development_server_beside_a_cluster(tmp_path):
     files = {
         "application.yml": f"{PROFILES}---\nspring.profiles: default\nserver.port: 8761\n{OFF}"
@@ -236,6 +237,7 @@ def test_a_development_server_beside_a_cluster(tmp_path):
     assert found(tmp_path, files, "nodes", "enable_self_preservation") == [(1, False), (2, True)]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "path", ["application-p{}.yml", "eureka{}/src/main/resources/application.yml"]
 )
@@ -280,7 +282,6 @@ MODULES = {
 }
 
 
-@pytest.mark.ci(readme=4)
 @pytest.mark.parametrize(
     ("command", "on"),
     [

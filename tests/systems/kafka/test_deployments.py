@@ -36,7 +36,7 @@ def test_release_in_an_image(image, release):
     assert SYSTEM.image(image).version(image.partition(":")[2]) == release
 
 
-@pytest.mark.ci(readme=5)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("image", "variables", "expected"),
     [
@@ -101,6 +101,7 @@ def test_each_value_of_differing_brokers_is_checked(tmp_path):
     assert replication(prepared) == [(3, 2), (3, 1)] and "kafka/nodes-differ" in rules(prepared)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("version", "minimum"), [("3.9.0", 2), ("4.1.0", 1)])
 def test_controllers_decide_min_isr_since_4_1(tmp_path, version, minimum):
     prepared = compose(tmp_path, kraft(*["controller"] * 3, *["broker"] * 4, version=version))
@@ -116,16 +117,19 @@ def test_kraft_elects_uncleanly_since_3_9(tmp_path, version, effective):
     assert values(compose(tmp_path, services), "unclean_leader_election_enable") == [(effective,)]
 
 
+@pytest.mark.ci
 def test_one_host_of_a_cluster_is_no_single_node(tmp_path):
     prepared = compose(tmp_path, {"k1": kraft(*["broker,controller"] * 3)["k1"]})
     assert values(prepared, "nodes", "brokers") == [(3, 0)]
 
 
+@pytest.mark.ci
 def test_combined_single_node_is_one_check(tmp_path):
     (check,) = compose(tmp_path, {"kafka": {"image": "apache/kafka"}}).checks
     assert "single broker" in check.spec.single
 
 
+@pytest.mark.ci
 def test_tmpfs_is_ephemeral(tmp_path):
     prepared = compose(tmp_path, brokers(tmpfs=["/tmp"]))
     assert values(prepared, "ephemeral") == [(True,)] and "kafka/ephemeral-storage" in rules(
@@ -133,6 +137,7 @@ def test_tmpfs_is_ephemeral(tmp_path):
     )
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("racks", "expected"), [("aabbcc", 1), ("aabb", 2), ("aab", 2), ("aaa", 0)]
 )
@@ -143,7 +148,6 @@ def test_replicas_per_rack(tmp_path, racks, expected):
     assert values(compose(tmp_path, services), "per_host") == [(expected,)]
 
 
-@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     ("command", "expected"),
     [
@@ -204,6 +208,7 @@ def test_strimzi_across_files(tmp_path):
     assert values(prepared, "nodes", "ephemeral", model="kraft") == [(3, True)]
 
 
+@pytest.mark.ci
 def test_strimzi_variants_of_one_name_stay_apart(tmp_path):
     write(
         tmp_path, {f"{n}.yaml": KAFKA + pool("controller", 3) + pool("broker", n) for n in (3, 4)}
@@ -224,6 +229,7 @@ def test_strimzi_without_a_verdict(tmp_path, pools, phrase):
     assert phrase in str(prepared.problems[0])
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("count", "image", "expected"),
     [

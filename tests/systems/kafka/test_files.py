@@ -103,7 +103,7 @@ def test_parameters(name):
     assert {case["version"] for case in prepared.checks[0].cases()} == set(READ[name][2].split())
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.parametrize("name", READ)
 def test_verdict(name):
     judgement, (code, line) = judged(configured("kafka", BROKERS / name)), READ[name][3:]

@@ -30,15 +30,20 @@ def violations(model, scenario, changes, largest=3):
     return {cell.question: cell.finding.rule.partition("/")[2] for cell in cells if cell.finding}
 
 
-@pytest.mark.release(ci=3)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [
-        ("node-down", {"nodes": 1}, {"data-loss": "one-replica", "availability": "one-replica"}),
+        pytest.param(
+            "node-down",
+            {"nodes": 1},
+            {"data-loss": "one-replica", "availability": "one-replica"},
+            marks=pytest.mark.ci,
+        ),
         ("node-down", {MINIMUM: 1}, {"data-loss": "min-isr-one"}),
         ("node-down", {MINIMUM: 3}, {"availability": "min-isr-too-high"}),
         ("node-down", {"acks": 1}, {"data-loss": "acks"}),
-        ("startup", {"acks": 0}, {"data-loss": "acks"}),
+        pytest.param("startup", {"acks": 0}, {"data-loss": "acks"}, marks=pytest.mark.ci),
         ("startup", {"brokers": 2}, {"availability": "too-few-brokers"}),
         ("startup", {MINIMUM: 4}, {}),
         (
@@ -47,7 +52,7 @@ def violations(model, scenario, changes, largest=3):
             {"availability": "min-isr-too-high"},
         ),
         ("host-down", {"per_host": 2}, {"data-loss": "shared-host", "availability": "shared-host"}),
-        ("restart", {ELR: 0}, {}),
+        pytest.param("restart", {ELR: 0}, {}, marks=pytest.mark.ci),
         ("restart", {ELR: 0, "ephemeral": True}, {"data-loss": "ephemeral-storage"}),
         ("power-loss", {ELR: 0}, {"data-loss": "last-replica-standing"}),
         ("power-loss", {ELR: 0, "log_flush_interval_messages": 1}, {}),
@@ -75,13 +80,15 @@ def test_topic(scenario, changes, expected):
     assert violations("kafka", scenario, changes) == expected
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scenario", "changes", "questions", "rule"),
     [
-        ("node-down", {"nodes": 2}, "availability", "no-majority"),
+        pytest.param(
+            "node-down", {"nodes": 2}, "availability", "no-majority", marks=pytest.mark.ci
+        ),
         ("restart", {"nodes": 2}, "", ""),
-        ("partition", {"nodes": 2}, "", ""),
+        pytest.param("partition", {"nodes": 2}, "", "", marks=pytest.mark.ci),
         ("disk-stall", {"nodes": 2}, "availability", "no-majority"),
         slow("partial-partition", {}, "", ""),
         slow("partial-partition", {"nodes": 5}, "availability", "partial-partition"),
@@ -110,7 +117,7 @@ def test_a_release_without_pre_vote_gets_a_warning(version, rules):
     assert [part.finding.rule for part in parts if part.finding] == rules
 
 
-@pytest.mark.release(ci=1, cases=7)
+@pytest.mark.release
 @pytest.mark.parametrize("minimum", [1, 2, 3, 4])
 @pytest.mark.parametrize(
     ("scenario", "changes"),
@@ -125,18 +132,29 @@ def test_reduced_topic_agrees(scenario, changes, minimum):
     assert violations("kafka", scenario, changes) == violations("kafka", scenario, changes, 4)
 
 
-@pytest.mark.release(ci=1, cases=2)
-@pytest.mark.parametrize(("nodes", "down"), [(4, 1), (4, 2), (4, 3), (5, 2), (5, 3)])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("nodes", "down"),
+    [
+        pytest.param(4, 1, marks=pytest.mark.ci),
+        (4, 2),
+        pytest.param(4, 3, marks=pytest.mark.soak),
+        pytest.param(5, 2, marks=pytest.mark.soak),
+        pytest.param(5, 3, marks=pytest.mark.soak),
+    ],
+)
 def test_reduced_quorum_agrees(nodes, down):
     row = "kraft", "host-down", {"nodes": nodes, "per_host": down, "epochs": 1}
     assert violations(*row) == violations(*row, nodes)
 
 
+@pytest.mark.release
 def test_reduced_quorum_misses_no_effect_of_a_lost_disk():
     row = "kraft", "restart", {"nodes": 4, "ephemeral": True}
     assert {"data-loss"} == set(violations(*row, 4)) <= set(violations(*row))
 
 
+@pytest.mark.release
 def test_current_release_holds_at_the_bound_that_breaks_older_ones():
     assert check(KafkaFailover(epochs=4)).verdict == "holds"
 
@@ -147,6 +165,7 @@ def test_copy_lost_after_the_acknowledgement_was_still_replicated():
     assert found.verdict == "holds"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("lists", ["1/2", "1/2/4", "1//3"])
 def test_malformed_voter_lists(lists):
     with pytest.raises(ValueError, match="voter_lists"):

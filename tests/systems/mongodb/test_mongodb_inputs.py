@@ -256,7 +256,6 @@ REFUSED = {
 }
 
 
-@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name, tmp_path):
     files, expected = READ[name]
@@ -266,7 +265,6 @@ def test_parameters(name, tmp_path):
     assert {key: check.values.get(key) for key in expected} == expected
 
 
-@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize("message", REFUSED)
 def test_no_verdict(message, tmp_path):
     (prepared,) = audited(write(tmp_path, REFUSED[message]))
@@ -301,6 +299,7 @@ def test_a_sharded_cluster_is_its_replica_sets(tmp_path):
     assert [check.spec.name for check in configured("mongodb", tmp_path).checks] == ["cfg", "shard"]
 
 
+@pytest.mark.ci
 def test_sibling_projects_keep_their_own_scripts(tmp_path):
     for name, third in (("one", {}), ("two", ARBITER)):
         write(tmp_path / name, {"compose.yaml": compose(), "scripts/init.js": initiate(third)})
@@ -310,6 +309,7 @@ def test_sibling_projects_keep_their_own_scripts(tmp_path):
     ]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("tag", ["3.0", "3.2", "3.2.12", "3.4.2", "8.0"])
 def test_other_releases_have_no_flapping_arbiter(tag, tmp_path):
     (prepared,) = audited(write(tmp_path, deployed(initiate(ARBITER), image=f"mongo:{tag}")))
@@ -321,6 +321,7 @@ def test_the_files_choose_the_model(tmp_path):
     assert check.spec.model == "mongodb-pv0"
 
 
+@pytest.mark.ci
 def test_an_unknown_version_leaves_the_write_concern_open(tmp_path):
     (check,) = configured("mongodb", write(tmp_path, deployed(image="example/database:1"))).checks
     assert [case["w"] for case in check.cases()] == ["majority", "1"]
@@ -400,6 +401,7 @@ def test_the_old_shell_does_not_decide_the_default_write_concern(tmp_path):
     assert {case["w"] for case in check.cases()} == {"majority", "1"}
 
 
+@pytest.mark.ci
 def test_an_import_tool_is_neither_a_member_nor_a_script(tmp_path):
     files = deployed()
     files["compose.yaml"] += "  seed: {image: 'mongo:8.0', command: mongoimport --host a x.json}\n"

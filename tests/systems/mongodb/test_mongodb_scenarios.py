@@ -13,6 +13,7 @@ from splitbrain.models.systems.mongodb.reduction import MarkedTopology, reduced
 from splitbrain.models.systems.mongodb.scenarios import FACTS, scenarios, searches
 from tests.support.systems import audited, judged, notable, write
 from tests.systems.mongodb.deployments import ARBITER, MAJORITY, deployed, initiate
+from tests.tiers.markers import marked
 
 LOSS, STALL = "data-loss", "availability"
 
@@ -52,7 +53,7 @@ def violated(found, values):
     return questions
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("row", "changes", "expected"),
     [
@@ -63,7 +64,7 @@ def violated(found, values):
         ("node-down", {"members": "1,1,arbiter", "w": "majority"}, {STALL}),
         ("node-down", {"members": "1,1,0"}, set()),
         ("node-down", {"members": "1,0,0"}, {STALL}),
-        ("node-down", {"members": "1,1,delayed"}, {STALL}),
+        pytest.param("node-down", {"members": "1,1,delayed"}, {STALL}, marks=pytest.mark.ci),
         ("node-down", {"members": "1,1,nonvoting"}, {STALL}),
         ("node-down", {"members": "1,1"}, {STALL}),
         ("partition", {"protocol_version": 0}, {LOSS}),
@@ -71,7 +72,9 @@ def violated(found, values):
         ("startup", {"members": "2,1,arbiter", "catch_up": False}, {LOSS}),
         ("startup", {"initiated_separately": True}, {"split-brain", LOSS}),
         ("restart", {"members": "1,0", "w": "1"}, set()),
-        ("restart", {"members": "1,0", "w": "1", "ephemeral": "1"}, {LOSS}),
+        pytest.param(
+            "restart", {"members": "1,0", "w": "1", "ephemeral": "1"}, {LOSS}, marks=pytest.mark.ci
+        ),
         ("power-loss", {"members": "1,0"}, set()),
         ("power-loss", {"members": "1,0", "j": False}, {LOSS}),
         ("host-down", {"members": "1,1,1,1,1", "shared_hosts": "1,2"}, set()),
@@ -93,7 +96,7 @@ def violated(found, values):
         ("node-down", {"members": "1,1,1,1,0-noindex"}, {STALL}),
         ("node-down", {"members": "1,1,1,1,0-noindex", "catch_up": False}, set()),
         ("node-down", {"members": "2,1,0-noindex", "protocol_version": 0}, {STALL}),
-        ("restart", {"members": "2,1,0-noindex"}, set()),
+        pytest.param("restart", {"members": "2,1,0-noindex"}, set(), marks=pytest.mark.ci),
         ("disk-stall", {"members": "1,1,arbiter", "w": "majority"}, {STALL}),
         ("rolling-restart", {"members": "1,1,arbiter", "w": "majority"}, set()),
         ("rolling-restart", {"members": "1,1,arbiter", "w": "2", "ephemeral": "3"}, {STALL}),
@@ -114,7 +117,7 @@ def test_row(row, changes, expected):
     assert found and violated(found, values) == expected
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("postpones", "verdict"), [(True, "holds"), (False, "undetermined")])
 def test_a_sync_source_ends_the_elections_across_a_broken_link(postpones, verdict):
     model = Mongodb(primary=1, terms=3, postpone_elections=postpones)
@@ -155,7 +158,7 @@ def test_partial_partitions_keep_the_star(members, searched):
     assert (None if isinstance(entry, NotSearched) else entry.parameters["nodes"]) == searched
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     "changes",
     [
@@ -174,8 +177,8 @@ def test_the_primarys_turn_gives_the_verdicts_of_the_whole_rollout(changes):
     assert violated([short], values) == violated([whole], values)
 
 
-@pytest.mark.release(ci=1, cases=7)
-@pytest.mark.parametrize("w", ["1", "2", "3", "4", "majority"])
+@pytest.mark.soak
+@pytest.mark.parametrize("w", marked(["1", "2", "3", "4", "majority"], release=["majority"]))
 @pytest.mark.parametrize(
     ("members", "changes"),
     [
@@ -193,13 +196,13 @@ def test_the_primarys_turn_gives_the_verdicts_of_the_whole_rollout(changes):
 def test_reduced_instances_give_the_real_verdicts(members, changes, w):
     values = cluster(members, w=w, ephemeral="1", **changes)
     layout = topology(values["nodes"], members, w, values["chaining"])
-    for row, marked in {
+    for row, affected in {
         "node-down": (),
         "restart": (1,),
         "partition": (),
         "host-down": (1, 3),
     }.items():
-        real = MarkedTopology(layout, frozenset(marked))
+        real = MarkedTopology(layout, frozenset(affected))
         small = reduced(real, row, values["catch_up"], bool(values["protocol_version"]))
         assert len(small.layout.roles) <= 4
         if small != real:
@@ -208,14 +211,15 @@ def test_reduced_instances_give_the_real_verdicts(members, changes, w):
             ), row
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("files", "rule", "words"),
     [
-        (
+        pytest.param(
             deployed(initiate({"priority": 0}, settings={"chainingAllowed": False})),
             "no-sync-source",
             "without chaining",
+            marks=pytest.mark.ci,
         ),
         (
             deployed(initiate({"priority": 0, "buildIndexes": False})),

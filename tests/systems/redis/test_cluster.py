@@ -55,7 +55,7 @@ def test_parameters(tmp_path, name):
     assert_values(checks[0], **parameters)
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @pytest.mark.parametrize("name", CHANGES)
 def test_errors(tmp_path, name):
     given, _, rules = CHANGES[name]
@@ -70,11 +70,17 @@ def test_a_cluster_without_any_replica_gets_a_warning(tmp_path):
 RESTART = "replicated_updates_survive --partitions=0 --restarts=1 --requests=1"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("line", "options", "without", "with_it"),
     [
-        ("cluster-replica-validity-factor 0", "the_cluster_continues", 12, 0),
+        pytest.param(
+            "cluster-replica-validity-factor 0",
+            "the_cluster_continues",
+            12,
+            0,
+            marks=pytest.mark.ci,
+        ),
         ("cluster-require-full-coverage no", "the_cluster_continues --set=replicas=0", 12, 0),
         ("min-replicas-to-write 1", "writes_are_copied", 12, 0),
         ("cluster-allow-reads-when-down yes", "stale_reads_end", 0, 12),

@@ -30,7 +30,7 @@ def sentinels(host="store"):
 REPLICA = server("--replicaof store 6379")
 
 
-@pytest.mark.ci(readme=6)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "files",
     [
@@ -47,7 +47,6 @@ def test_bystanders_are_no_cluster(tmp_path, files):
     assert checks_in(tmp_path, files) == []
 
 
-@pytest.mark.release(readme=1, ci=8)
 @pytest.mark.parametrize(
     ("master", "expected"),
     [
@@ -78,19 +77,20 @@ def test_a_master_behind_a_published_port_is_found(tmp_path):
     assert_values(*checks_in(tmp_path, files), persistence="none,rdb")
 
 
+@pytest.mark.ci
 def test_two_groups_with_one_master_name_are_separate(tmp_path):
     files = compose(store=server(), copy=REPLICA, watch=sentinels(), x=server(), y=sentinels("x"))
     sizes = [(c.values["nodes"], c.values["replicas"]) for c in checks_in(tmp_path, files)]
     assert sizes == [(3, 1), (3, 0)]
 
 
+@pytest.mark.ci
 def test_one_folder_per_host_is_one_cluster(tmp_path):
     files = {f"sentinel{number}/sentinel.conf": MONITOR for number in (1, 2, 3)}
     files |= {"master/redis.conf": 'save ""', "slave/redis.conf": "slaveof 192.0.2.1 6379"}
     assert_values(*checks_in(tmp_path, files), nodes=3, persistence="none,rdb")
 
 
-@pytest.mark.ci(readme=3)
 @pytest.mark.parametrize(
     ("master", "message"),
     [
@@ -134,7 +134,6 @@ data: {redis-additional.conf: min-replicas-to-write 1}
 BITNAMI = "architecture: replication\nsentinel: {enabled: true}\n"
 
 
-@pytest.mark.release(readme=3, ci=19)
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
@@ -208,6 +207,7 @@ def test_equal_instances_may_become_replicas_at_run_time(tmp_path):
     assert choice.why == "no instance has replicaof, but the command may be given at run time"
 
 
+@pytest.mark.ci
 def test_a_replicaof_command_for_an_absent_instance_changes_no_role(tmp_path):
     job = {"image": "redis", "command": "redis-cli -h absent replicaof store 6379"}
     files = compose(store=server(), other=server(), watch=sentinels(), job=job)
@@ -227,7 +227,7 @@ def test_pinned_containers_give_the_placement(tmp_path):
     assert_values(*checks_in(tmp_path, files), placement="sentinel1+redis1,redis2")
 
 
-@pytest.mark.ci(readme=1)
+@pytest.mark.ci
 @pytest.mark.parametrize(("projects", "is_joined"), [(["blue"], True), (["blue", "green"], False)])
 def test_sentinels_join_another_project_only_if_one_fits(tmp_path, projects, is_joined):
     for name in projects:
@@ -257,6 +257,7 @@ def test_a_persistent_nodes_conf_keeps_stale_pod_addresses(tmp_path, options, is
     assert any("records pod IP" in d.message for d in check.spec.diagnostics) == is_reported
 
 
+@pytest.mark.ci
 def test_the_values_of_an_unknown_chart_must_be_rendered(tmp_path):
     text = "replicaCount: 3\nimage: {repository: example/redis-sentinel, tag: '7.2'}\n"
     with pytest.raises(ConfigurationError, match=r"unknown chart .* Render the chart"):

@@ -14,6 +14,7 @@ from tests.support.systems import audited, write
 from tests.systems.etcd.etcd_servers import free_ports
 from tests.systems.live_servers import cli, until
 from tests.systems.redis.saved_files import COPY_ONCE, SENTINEL, SERVER, project, scripted
+from tests.tiers.markers import marked
 
 CLI = "redis-cli -h s -p 5000"
 QUESTION = f"{CLI} sentinel get-master-addr-by-name m"
@@ -101,15 +102,14 @@ def pods(init, policy):
     return {"r.yaml": json.dumps({**head, "spec": spec}, indent=1)}
 
 
-@pytest.mark.release(readme=2, ci=10)
-@pytest.mark.parametrize("name", FALLING_BACK)
+@pytest.mark.release
+@pytest.mark.parametrize("name", marked(FALLING_BACK, ci=["or", "ping", "background"]))
 def test_a_fixed_master_leaves_a_restart_of_all_nodes_undetermined(tmp_path, name):
     (finding,) = warnings(tmp_path, project(**scripted("b", FALLING_BACK[name])))
     assert "falls back to the master 10.0.0.1" in finding.message
     assert first_row([finding]) == "restart-all"
 
 
-@pytest.mark.release(readme=2, ci=10)
 @pytest.mark.parametrize(
     "script",
     [
@@ -124,7 +124,7 @@ def test_a_start_that_waits_or_exits_is_safe(tmp_path, script):
     assert first_row(row.checks[0].spec.diagnostics) is None
 
 
-@pytest.mark.ci(readme=2)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "wait",
     [
@@ -137,7 +137,6 @@ def test_waiting_for_something_else_does_not_prevent_the_fallback(tmp_path, wait
     assert warnings(tmp_path, project(**scripted("b", f"{ASK}; {wait}; {DEFAULT}")))
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     "script",
     [
@@ -153,7 +152,6 @@ def test_an_unknown_fallback_does_not_pass(tmp_path, script):
     assert first_row([finding]) == "restart"
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("prepare", "volume", "row"),
     [
@@ -167,6 +165,7 @@ def test_the_saved_role_is_a_safe_fallback(tmp_path, prepare, volume, row):
     assert first_row(warnings(tmp_path, project(**changes))) == row
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("test", "options", "keys", "is_safe"),
     [
@@ -194,7 +193,6 @@ def test_a_file_that_the_server_cannot_rewrite_is_no_safe_fallback(tmp_path):
     assert warnings(tmp_path, project(**scripted("b", script)))
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("script", "row"),
     [
@@ -208,7 +206,7 @@ def test_a_sentinel_that_asks_only_itself_falls_back_in_every_restart(tmp_path, 
     assert first_row(warnings(tmp_path, project(**scripted("s", script)))) == row
 
 
-@pytest.mark.release(readme=2, ci=5)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("init", "policy", "row"),
     [
@@ -232,13 +230,11 @@ def test_pods_that_start_together_need_one_fallback_master(tmp_path, init, polic
     assert any("--cascade=orphan" in warning.fix for warning in found) == (row == "startup")
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(("name", "row"), [("a", "restart-all"), ("b", "startup")])
 def test_a_replica_that_falls_back_to_leading_is_a_second_master(tmp_path, name, row):
     assert first_row(warnings(tmp_path, project(**scripted(name, LEAD)))) == row
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("values", "row"),
     [
@@ -253,7 +249,6 @@ def test_the_values_of_a_chart_decide_its_fallback(tmp_path, values, row):
     assert first_row(warnings(tmp_path, {"values.yaml": values})) == row
 
 
-@pytest.mark.ci(readme=2)
 @pytest.mark.parametrize(
     ("script", "row"), [(FALLING_BACK["if"], "restart-all"), (STOPPING["exit"], None)]
 )
@@ -264,9 +259,9 @@ def test_the_script_of_a_host_is_judged_too(tmp_path, script, row):
     assert first_row(warnings(tmp_path, files)) == row
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
-@pytest.mark.parametrize("name", [*FALLING_BACK, *STOPPING])
+@pytest.mark.parametrize("name", marked([*FALLING_BACK, *STOPPING], ci=["default"]))
 def test_a_real_shell_starts_a_server_only_for_the_reported_scripts(tmp_path, name):
     absent, master, own = free_ports(3)
     script = (FALLING_BACK | STOPPING)[name]

@@ -119,7 +119,7 @@ def test_sizes(model, path, expected):
         ]
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 @rows(tuple)
 def test_exit_code(model, path, expected):
     assert judged(configured(model, path)).exit_code == expected[0]

@@ -140,7 +140,6 @@ DEPLOYMENTS = {
 }
 
 
-@pytest.mark.release(ci=5)
 @pytest.mark.parametrize(
     ("expected", "files"), [(text, files) for text, all in DEPLOYMENTS.items() for files in all]
 )
@@ -206,6 +205,7 @@ def test_acl(tmp_path, rules, lacking, in_file):
         assert f"lacks {lacking} (" in check.spec.parameters["accepts_commands"].origin.text
 
 
+@pytest.mark.release
 def test_replication_user_needs_psync(tmp_path):
     prepared = sentinel(tmp_path, both=f"{USER} +ping\nmasteruser w\nmasterauth pw")
     assert errors(prepared) == {"replication-auth"}

@@ -7,7 +7,6 @@ from tests.support.systems import audited, judged, write
 SLOTS = ("0-5460", "5461-10922", "10923-16383")
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("slots", "replicas", "verdict"),
     [(SLOTS, 3, "no verdict"), (SLOTS, 0, "no verdict"), (("0-16383", "", ""), 3, "violated")],

@@ -20,7 +20,6 @@ def cell(prepared, row, question):
     return one.status, one.finding and one.finding.rule
 
 
-@pytest.mark.release(ci=3)
 @pytest.mark.parametrize(
     ("lines", "row", "question", "expected"),
     [
@@ -37,7 +36,6 @@ def test_cluster(tmp_path, lines, row, question, expected):
     assert cell(cluster(tmp_path, lines), row, question) == expected
 
 
-@pytest.mark.release(ci=1)
 @pytest.mark.parametrize(
     ("given", "row", "expected"),
     [
@@ -94,7 +92,7 @@ def test_no_replica_syncs_from_a_master_that_restarts_as_an_empty_replica():
     assert verdict(model, "the_data_set_survives", crashes="redis1=1", restarts=1) == "holds"
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("lines", "stops"), [("", False), (ALWAYS, True)])
 def test_the_table_says_whether_a_failed_disk_stops_the_process(tmp_path, lines, stops):
     (found,) = cluster(tmp_path, lines).checks

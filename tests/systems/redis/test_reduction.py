@@ -10,6 +10,7 @@ from splitbrain.models.systems.redis.cluster import scenarios as cluster_table
 from splitbrain.models.systems.redis.searches import reduce_replicas
 from splitbrain.models.systems.redis.sentinel import scenarios as sentinel_table
 from tests.systems.redis.deployments import cluster, sentinel
+from tests.tiers.markers import marked
 
 
 def test_a_failover_is_authorised_after_the_same_losses():
@@ -53,16 +54,26 @@ def compare(monkeypatch):
     return run
 
 
-@pytest.mark.release(ci=1, cases=2)
+@pytest.mark.soak
 @pytest.mark.parametrize(
-    ("nodes", "quorum"), [*((4, q) for q in range(1, 6)), (5, 3), (5, 4), (5, 5)]
+    ("nodes", "quorum"),
+    marked([*((4, q) for q in range(1, 6)), (5, 3), (5, 4), (5, 5)], release=[(4, 1), (4, 2)]),
 )
 def test_sentinels(tmp_path, compare, nodes, quorum):
     compare(sentinel(tmp_path, nodes=nodes, quorum=quorum, placement="sentinel1+sentinel2+redis1"))
 
 
-@pytest.mark.release(ci=1, cases=2)
-@pytest.mark.parametrize(("replicas", "required"), [(3, 0), (3, 2), (3, 3), (4, 1), (4, 2)])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("replicas", "required"),
+    [
+        pytest.param(3, 0, marks=pytest.mark.ci),
+        (3, 2),
+        pytest.param(3, 3, marks=pytest.mark.soak),
+        pytest.param(4, 1, marks=pytest.mark.soak),
+        pytest.param(4, 2, marks=pytest.mark.soak),
+    ],
+)
 def test_replicas(tmp_path, compare, replicas, required):
     compare(
         sentinel(
@@ -76,7 +87,14 @@ def test_replicas(tmp_path, compare, replicas, required):
     )
 
 
-@pytest.mark.release(ci=1, cases=1)
-@pytest.mark.parametrize("nodes", [4, 5, 6])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    "nodes",
+    [
+        pytest.param(4, marks=pytest.mark.ci),
+        pytest.param(5, marks=pytest.mark.soak),
+        pytest.param(6, marks=pytest.mark.soak),
+    ],
+)
 def test_masters(tmp_path, compare, nodes):
     compare(cluster(tmp_path, nodes=nodes, elections=1, placement="m1+m2,m3+m4+m5"))

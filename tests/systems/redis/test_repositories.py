@@ -53,6 +53,7 @@ def test_an_image_keeps_its_own_create_command(tmp_path):
     assert sorted((c.values["nodes"], c.values["replicas"]) for c in checks) == [(3, 1), (6, 0)]
 
 
+@pytest.mark.release
 def test_unused_settings_for_deployed_containers(tmp_path):
     replica = {"command": "redis-server --replicaof master 6379"}
     files = compose(master={}, replica=replica, sentinel=SENTINELS) | {"s.conf": MONITOR}
@@ -83,7 +84,7 @@ def test_argo_cd_values_from_the_same_repository(tmp_path):
     assert_values(check, nodes=5)
 
 
-@pytest.mark.release("five seconds")
+@pytest.mark.release
 def test_no_write_is_ever_accepted(tmp_path):
     assert errors(sentinel(tmp_path, both="min-replicas-to-write 3", replicas=2)) == {
         "min-replicas"

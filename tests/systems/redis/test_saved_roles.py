@@ -64,7 +64,6 @@ def test_a_kept_file_or_a_question_to_the_sentinels_is_evidence(tmp_path, change
     assert doubts(tmp_path, project(**changes)) == ""
 
 
-@pytest.mark.release(ci=11)
 @pytest.mark.parametrize(
     ("changes", "cause"),
     [
@@ -148,7 +147,7 @@ def test_the_commands_of_a_host_run_at_every_start(tmp_path, name, text, is_over
     assert bool(doubts(tmp_path, files)) == is_overwritten
 
 
-@pytest.mark.release("server")
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
 @pytest.mark.parametrize(("mistake", "keys"), [("", 500), ("flag", 0), ("copy", 0)])
 def test_only_the_advised_start_keeps_the_writes_after_a_failover(tmp_path, mistake, keys):

@@ -88,14 +88,13 @@ CHANGES = {
 }
 
 
-@pytest.mark.release(ci=20)
 @pytest.mark.parametrize("name", CHANGES)
 def test_parameters(tmp_path, name):
     lines, parameters, _ = CHANGES[name]
     assert_values(*sentinel(tmp_path, **lines).checks, **parameters)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("name", CHANGES)
 def test_errors(tmp_path, name):
     lines, _, rules = CHANGES[name]
@@ -107,7 +106,7 @@ def test_an_acl_without_the_hello_channel_is_undetermined(tmp_path):
     assert judged(prepared).exit_code == 20
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize(("replicas", "status"), [(2, "holds"), (3, "known limit")])
 def test_min_replicas_prevents_two_masters_unless_both_sides_have_one(tmp_path, replicas, status):
     (table,) = judged(sentinel(tmp_path, both=NEEDS_ONE, replicas=replicas)).tables
@@ -151,6 +150,7 @@ def test_shared_hosts_are_read_from_the_recorded_addresses(tmp_path):
     assert "2 of 3 sentinels run on the host 10.0.0.1" in check.spec.diagnostics[0].message
 
 
+@pytest.mark.release
 def test_the_masters_host_may_hold_a_replica_but_not_a_majority(tmp_path):
     assert errors(crowded(tmp_path, "10.0.0.2 26379", "10.0.0.1 26380")) == {"shared-host"}
     assert not errors(crowded(tmp_path, "10.0.0.2 6379", "10.0.0.1 6380"))
@@ -174,6 +174,7 @@ def test_a_given_priority_replaces_an_unresolved_one(tmp_path):
     assert_values(*found.checks, replica_priority="100,0")
 
 
+@pytest.mark.release
 def test_known_replicas_without_a_file_have_the_settings_of_the_last_one(tmp_path):
     known = "".join(f"sentinel known-replica orders 192.0.2.{n} 6379\n" for n in (2, 3))
     (check,) = sentinel(tmp_path, sentinels=known).checks

@@ -65,7 +65,7 @@ def test_rejected(tmp_path, line):
         configured(*settings(tmp_path, line))
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
 @pytest.mark.parametrize("line", sorted({*ACCEPTED, *REJECTED}.difference(LATE)))
 def test_the_server_agrees(tmp_path, line):

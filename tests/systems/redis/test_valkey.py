@@ -47,13 +47,12 @@ def test_valkey_gets_the_report_of_redis(name):
     assert differences(SAMPLES[name], ["."]) == []
 
 
-@pytest.mark.release(ci=6)
+@pytest.mark.release
 @pytest.mark.parametrize("path", CHECKED_IN, ids=lambda path: f"{path.parent.name}/{path.name}")
 def test_every_checked_in_deployment_has_the_same_report(path):
     assert differences(*files_at([path])) == []
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("files", PITFALLS)
 def test_every_pitfall_has_the_same_report(files):
     assert differences(files, ["."]) == []

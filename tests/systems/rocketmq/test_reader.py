@@ -50,6 +50,7 @@ def choices(check):
     return {choice.knob for choice in check.spec.unspecified}
 
 
+@pytest.mark.ci
 def test_layouts_in_sibling_folders_are_separate_and_grouped_by_name(tmp_path):
     files = {
         f"{role}/{name}{suffix}.properties": conf(f"brokerName={name}|{settings}")
@@ -68,6 +69,7 @@ def test_layouts_in_sibling_folders_are_separate_and_grouped_by_name(tmp_path):
     ]
 
 
+@pytest.mark.ci
 def test_one_compose_project_per_host_forms_one_group(tmp_path):
     hosts = {"host1": compose(SYNC), "host2": compose(SLAVE)}
     files = {f"{host}/{name}": text for host in hosts for name, text in hosts[host].items()}
@@ -132,7 +134,6 @@ def test_name_servers_dashboards_and_clients_are_no_cluster(tmp_path):
     assert checks(tmp_path, files) == []
 
 
-@pytest.mark.ci(readme=5)
 @pytest.mark.parametrize(
     "command",
     [
@@ -165,7 +166,7 @@ def test_sample_files_inside_the_image(tmp_path):
     assert check.values.items() >= {"nodes": 2, "masters": 1, "broker_role": "SYNC_MASTER"}.items()
 
 
-@pytest.mark.ci(readme=5)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("line", "version", "parameter", "value", "warned"),
     [
@@ -184,7 +185,6 @@ def test_values_are_parsed_as_the_server_does(tmp_path, line, version, parameter
     assert (check.values[parameter], bool(notable(check.spec.diagnostics))) == (value, warned)
 
 
-@pytest.mark.ci(readme=8)
 @pytest.mark.parametrize(
     ("files", "problem"),
     [
@@ -220,6 +220,7 @@ def test_no_verdict(tmp_path, files, problem):
     assert problem in " ".join(str(found) for cluster in clusters for found in cluster.problems)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("line", "version", "options", "ephemeral"),
     [
@@ -244,6 +245,7 @@ def test_operator(tmp_path, line, masters):
     assert found[0].values.items() >= expected.items()
 
 
+@pytest.mark.ci
 def test_a_controller_in_another_folder_serves_every_group(tmp_path):
     files = {
         f"brokers/{name}{number}.conf": conf(f"brokerName={name}|{CONTROLLED}")
@@ -256,11 +258,13 @@ def test_a_controller_in_another_folder_serves_every_group(tmp_path):
     assert "single controller" in controller.spec.single
 
 
+@pytest.mark.ci
 def test_dledger_members_with_different_broker_names_are_one_group(tmp_path):
     files = compose(*(f"{member(number)}|brokerName=b{number}" for number in range(3)))
     assert [check.values["nodes"] for check in checks(tmp_path, files)] == [3]
 
 
+@pytest.mark.ci
 def test_sibling_projects_in_different_modes_are_separate(tmp_path):
     projects = {"fixed": compose(SYNC, SLAVE), "raft": compose(*map(member, range(3)))}
     files = {f"{to}/{name}": text for to in projects for name, text in projects[to].items()}

@@ -44,11 +44,17 @@ def cells(check, rows, **values):
     return evaluator.evaluate(check.complete(check.values | values), rows).cells
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("safe", "unsafe", "cell", "rule"),
     [
-        (pair(), pair("brokerRole=ASYNC_MASTER"), "node-down data-loss", "async-master"),
+        pytest.param(
+            pair(),
+            pair("brokerRole=ASYNC_MASTER"),
+            "node-down data-loss",
+            "async-master",
+            marks=pytest.mark.ci,
+        ),
         (pair(), pair("inSyncReplicas=1"), "node-down data-loss", "single-copy"),
         (
             pair("inSyncReplicas=1", version="4.9.8"),
@@ -80,7 +86,13 @@ def cells(check, rows, **values):
         (pair(), pair(**TMPFS), "restart data-loss", "ephemeral-store"),
         (pair(), compose(SYNC), "startup availability", "never-writable"),
         (pair(), compose(SYNC, "brokerId=1"), "startup split-brain", "several-masters"),
-        (placed("x", "y", "y"), placed("x", "x", "y"), "host-down data-loss", "shared-host"),
+        pytest.param(
+            placed("x", "y", "y"),
+            placed("x", "x", "y"),
+            "host-down data-loss",
+            "shared-host",
+            marks=pytest.mark.ci,
+        ),
         (controlled(), controlled(PARTIAL), "partition split-brain", "partial-ack"),
         (
             controlled(f"{PARTIAL}|inSyncReplicas=2"),
@@ -133,7 +145,6 @@ def test_one_change_violates_a_cell(tmp_path, safe, unsafe, cell, rule):
     assert after.finding.rule == f"rocketmq/{rule}"
 
 
-@pytest.mark.release(ci=2)
 @pytest.mark.parametrize("files", [pair(), controlled(), compose(*MEMBERS)])
 def test_master_with_a_full_disk_is_not_replaced(tmp_path, files):
     *safety, available = cells(checks(tmp_path, files)[0], ["disk-stall"])
@@ -175,6 +186,7 @@ def test_old_dledger_has_an_unstable_leader(tmp_path, version, warned):
     ] * warned
 
 
+@pytest.mark.release
 def test_three_dledger_members_survive_crashes_and_a_partition(tmp_path):
     rows = ("startup", "node-down", "restart", "partition", "restart-all")
     assert {cell.verdict for cell in cells(*checks(tmp_path, compose(*MEMBERS)), rows)} == {"holds"}
@@ -199,7 +211,7 @@ def instances():
     yield compose(*MEMBERS), ("host-down",), {"per_host": 2}
 
 
-@pytest.mark.release(ci=1, cases=7)
+@pytest.mark.release
 @pytest.mark.parametrize(("files", "rows", "values"), list(instances()))
 def test_reduced_instance_has_the_verdicts_of_four_brokers(tmp_path, files, rows, values):
     reduced = checks(tmp_path, files)[0]

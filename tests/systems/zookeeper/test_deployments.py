@@ -46,7 +46,7 @@ def values(cluster):
     return {name: value for name, value in cluster.checks[0].values.items() if name != "gate"}
 
 
-@pytest.mark.ci(readme=5)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("image", "variables", "changes"),
     [
@@ -76,7 +76,6 @@ def test_images_apply_their_variables(tmp_path, image, variables, changes):
     assert values(compose(tmp_path, image, variables)) == expected
 
 
-@pytest.mark.ci(readme=6)
 @pytest.mark.parametrize(
     ("image", "variables", "message"),
     [
@@ -111,6 +110,7 @@ def test_replicas_without_a_list_are_all_standalone(tmp_path):
     assert values(cluster)["server_lists"] == "1/2/3"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("path", "lost"), [("/data", "all"), ("/datalog", "all"), ("/logs", None)])
 def test_both_data_directories_must_persist(tmp_path, path, lost):
     assert values(compose(tmp_path, OFFICIAL, tmpfs=path)).get("ephemeral") == lost
@@ -208,6 +208,7 @@ spec:
     assert found["epoch_first"]
 
 
+@pytest.mark.ci
 def test_an_absent_java_env_gives_no_verdict(tmp_path):
     assert compose(tmp_path, OFFICIAL, volumes=["./java.env:/conf/java.env"]).problems
 
@@ -228,7 +229,7 @@ spec:
     assert values(cluster) == {"nodes": 5, "observers": 0, "force_sync": False, "ephemeral": "all"}
 
 
-@pytest.mark.ci(readme=5)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("version", "affected"),
     [

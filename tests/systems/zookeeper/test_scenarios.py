@@ -28,17 +28,17 @@ def violated(scenario, changes, largest=3):
     return " ".join(cell.question for cell in cells if cell.verdict == "violated")
 
 
-@pytest.mark.release(ci=2)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [
-        ("startup", {"myids": "1,1,1"}, "availability"),
+        pytest.param("startup", {"myids": "1,1,1"}, "availability", marks=pytest.mark.ci),
         ("startup", {"myids": "1,1,3"}, ""),
         ("startup", {"nodes": 2, "server_lists": "1/2"}, "split-brain data-loss"),
         ("node-down", {"myids": "1,2,0"}, "availability"),
         ("node-down", {"nodes": 2}, "availability"),
         ("node-down", {"groups": "1:2:3", "weights": "1=3"}, "availability"),
-        ("host-down", {"shared_hosts": "1,2"}, "availability"),
+        pytest.param("host-down", {"shared_hosts": "1,2"}, "availability", marks=pytest.mark.ci),
         ("host-down", {"nodes": 5, "shared_hosts": "1,2/3,4"}, ""),
         ("host-down", {"nodes": 5, "shared_hosts": "1,2,3"}, "availability"),
         ("restart", {"nodes": 1, "force_sync": False}, "data-loss"),
@@ -62,18 +62,18 @@ def test_each_fact_changes_its_cell(scenario, changes, expected):
     assert violated(scenario, changes) == expected
 
 
-@pytest.mark.release(ci=1, cases=3)
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scenario", "changes"),
     [
-        ("node-down", {"nodes": 4}),
+        pytest.param("node-down", {"nodes": 4}, marks=pytest.mark.ci),
         ("node-down", {"nodes": 5}),
-        ("node-down", {"nodes": 4, "myids": "1,2,3,0"}),
-        ("node-down", {"nodes": 4, "groups": "1:2,3:4"}),
+        pytest.param("node-down", {"nodes": 4, "myids": "1,2,3,0"}, marks=pytest.mark.soak),
+        pytest.param("node-down", {"nodes": 4, "groups": "1:2,3:4"}, marks=pytest.mark.soak),
         ("host-down", {"nodes": 4, "shared_hosts": "1,2"}),
-        ("restart", {"nodes": 4, "force_sync": False}),
-        ("restart", {"nodes": 4, "ephemeral": "all"}),
-        ("partition", {"nodes": 4}),
+        pytest.param("restart", {"nodes": 4, "force_sync": False}, marks=pytest.mark.soak),
+        pytest.param("restart", {"nodes": 4, "ephemeral": "all"}, marks=pytest.mark.soak),
+        pytest.param("partition", {"nodes": 4}, marks=pytest.mark.soak),
     ],
 )
 def test_reduced_and_real_ensembles_agree(scenario, changes):

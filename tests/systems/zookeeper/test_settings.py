@@ -68,7 +68,6 @@ def read(folder, *texts):
     return check
 
 
-@pytest.mark.ci(readme=10)
 @pytest.mark.parametrize(("text", "voters", "observers"), ACCEPTED)
 def test_listed_servers_are_counted(tmp_path, text, voters, observers):
     check = read(tmp_path, text)
@@ -76,13 +75,13 @@ def test_listed_servers_are_counted(tmp_path, text, voters, observers):
     assert bool(check.spec.single) == (voters == 1)
 
 
-@pytest.mark.ci(readme=8)
 @pytest.mark.parametrize(("text", "message"), REFUSED)
 def test_invalid_or_unknown_lines_are_located(tmp_path, text, message):
     with pytest.raises(ConfigurationError, match=rf"zoo\.cfg:\d+: .*{re.escape(message)}"):
         read(tmp_path, text)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("value", "on"), [("no", False), ("no ", False), ("false", True), ("NO", True)]
 )
@@ -91,7 +90,7 @@ def test_only_the_word_no_disables_fsync(tmp_path, value, on):
     assert (check.values["force_sync"], bool(check.spec.single)) == (on, on)
 
 
-@pytest.mark.ci(readme=3)
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("texts", "parameter", "value"),
     [
@@ -180,6 +179,7 @@ def test_conf_output_does_not_show_force_sync(tmp_path):
         read(tmp_path, head)
 
 
+@pytest.mark.ci
 def test_a_server_that_lists_itself_by_the_wildcard_address_is_a_voter(tmp_path):
     write(tmp_path, {"zoo.cfg": WHOLE.replace("zk2", "0.0.0.0")})
     assert configured("zab", tmp_path / "zoo.cfg").checks[0].values["nodes"] == 3

@@ -33,7 +33,7 @@ from splitbrain.table.shards.transfer import reduce_block
 from tests.support.sharded import MODES, SHARDS, copied, in_memory, on_disk
 from tests.support.strategies import PROPERTIES, UNTIL, drawn, drawn_from, environments
 from tests.support.table_samples import Drawn, Question
-from tests.tiers.markers import iterations
+from tests.tiers.markers import iterations, marked
 
 each_mode = pytest.mark.parametrize("mode", MODES)
 
@@ -42,7 +42,7 @@ def question_of(model, **options):
     return Question(model, model.environment, model.properties[:1], **options)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @each_mode
 @pytest.mark.parametrize("shards", SHARDS)
 def test_any_number_of_shards(mode, shards):
@@ -54,7 +54,7 @@ def test_any_number_of_shards(mode, shards):
         assert mode(question, shards, task_size=64) == in_memory(question)
 
 
-@pytest.mark.release(ci=4)
+@pytest.mark.release
 @each_mode
 @pytest.mark.parametrize(
     "options",
@@ -71,7 +71,7 @@ def test_options(mode, options):
     assert mode(question, threshold=30, task_size=512) == in_memory(question)
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @each_mode
 def test_healing_at_rest(mode):
     model = find("elasticsearch").build({"minimum_master_nodes": 2, "established": 1})
@@ -94,6 +94,7 @@ def test_keys_may_arrive_in_any_order(monkeypatch):
     assert on_disk(question, task_size=32) == in_memory(question)
 
 
+@pytest.mark.release
 @each_mode
 def test_the_layout_may_change_before_any_phase(mode, monkeypatch):
     call, spare_bits = Coordinator._call, cycle((0, 9, 3, 20, 1))
@@ -165,7 +166,6 @@ def all_reach_four(views):
     return min(views) == 4
 
 
-@pytest.mark.release(ci=10)
 @each_mode
 @pytest.mark.parametrize(
     ("fails_at", "prop", "ending"),
@@ -223,6 +223,7 @@ def compare_random(protocol, environment, properties, until, random):
     assert random.choice(MODES)(question, *sizes, capacities=capacities) == in_memory(question)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("examples", iterations(20, soak=400))
 def test_random_models(examples):
     randoms = st.randoms(use_true_random=True)
@@ -242,12 +243,27 @@ def compare_rows(model, states, stride=1):
         assert mode(question, shards, task_size=1024) == in_memory(question), row.name
 
 
+@pytest.mark.release
 def test_some_catalogue_rows():
     compare_rows(find("raft"), 300, stride=5)
 
 
-@pytest.mark.release(ci=1, cases=8)
-@pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
+@pytest.mark.soak
+@pytest.mark.parametrize(
+    "model",
+    marked(
+        installed(),
+        release=[
+            "bully",
+            "elasticsearch-zen2",
+            "eureka-cluster",
+            "kubernetes-lease",
+            "multi-paxos-leases",
+            "raft-membership",
+        ],
+    ),
+    ids=lambda model: model.name,
+)
 def test_catalogue_rows(model):
     compare_rows(model, 2_000)
 

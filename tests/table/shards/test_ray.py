@@ -9,13 +9,13 @@ import pytest
 from tests.support.isolated_ray import PYTHON
 
 
-@pytest.mark.release("server", soak=["shard_counts"])
+@pytest.mark.release
 @pytest.mark.parametrize(
     "scenario",
     [
         "embedded",
         "lost_node",
-        "shard_counts",
+        pytest.param("shard_counts", marks=pytest.mark.soak),
         "rejected_clusters",
         "interrupted",
         "imported_before",

@@ -43,7 +43,7 @@ def losing(method, *calls):
     return LosingFleet
 
 
-@pytest.mark.release(ci=1)
+@pytest.mark.release
 @pytest.mark.parametrize("method", ["expand", "insert", "commit"])
 def test_the_remaining_hosts_take_over(method, tmp_path):
     fleet = losing(method, 4, 7)
@@ -65,8 +65,10 @@ def test_hosts_that_always_die_end_the_search(tmp_path):
     assert (found["stopped"].kind, fleet.losses) == ("cluster", RESTARTS + 1)
 
 
-@pytest.mark.release(ci=1)
-@pytest.mark.parametrize(("symmetry", "fits"), [(False, False), (True, True)])
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("symmetry", "fits"), [pytest.param(False, False, marks=pytest.mark.ci), (True, True)]
+)
 def test_a_checkpoint_moves_between_memory_disk_and_hosts(symmetry, fits, tmp_path, monkeypatch):
     if not fits:
         monkeypatch.setattr(PagedCheckpoint, "fits", lambda *_: False)
@@ -82,6 +84,7 @@ def test_a_checkpoint_moves_between_memory_disk_and_hosts(symmetry, fits, tmp_pa
     assert on_hosts(question, 2, checkpoints=resumed) == in_memory(question)
 
 
+@pytest.mark.release
 def test_the_search_leaves_memory_in_the_middle_of_a_level(monkeypatch):
     model = RaftElection(max_term=2)
     question = Question(model, model.environment, model.properties[:1])
@@ -97,6 +100,7 @@ def test_the_search_leaves_memory_in_the_middle_of_a_level(monkeypatch):
     assert shallower["distinct"] < places[0].head < places[0].level_end
 
 
+@pytest.mark.release
 def test_state_numbers_exceed_32_bits(monkeypatch):
     """Numbers start just below 2^32, as if so many states had been expanded."""
     offset, restore = 2**32 - 20, Coordinator._restore
