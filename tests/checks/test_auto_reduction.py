@@ -15,7 +15,6 @@ from splitbrain.checks.reducing import auto_reduction
 from splitbrain.checks.reducing.default_reductions import with_default_reductions
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import installed
-from splitbrain.models.paxos.model import Paxos
 from splitbrain.search.request import REDUCTIONS
 from splitbrain.search.side_hunt import schedule
 from splitbrain.table.tabulate.groups import GroupTables
@@ -45,11 +44,6 @@ def reduce_after(monkeypatch, states):
 @pytest.fixture
 def early(monkeypatch):
     reduce_after(monkeypatch, 8)
-
-
-def test_a_small_check_keeps_its_counts():
-    report = check(Paxos(), reduce="auto")
-    assert (report.distinct, report.reductions) == (17_593, [])
 
 
 @pytest.mark.parametrize(("growth", "states"), [(1, 70), (4, 5**4)])

@@ -190,7 +190,6 @@ def test_a_prefix_without_the_goal_or_cause_grants_nothing(held, prop, verdict):
     )
 
 
-@pytest.mark.ci
 @pytest.mark.parametrize("kind", get_args(Kind))
 def test_a_hunt_passes_only_at_its_own_limits(hunted, kind):
     result = gate(explored(hunted, stopped=StopReason(kind, 1), hunt=HuntOutcome()))

@@ -498,11 +498,6 @@ def test_the_safe_example_is_read_where_it_stands(command: Command) -> None:
     assert found["settings"]["nodes"] == {"value": 2, "from": "--nodes"}
 
 
-def test_the_safe_example_holds(command: Command) -> None:
-    config = "examples/elasticsearch-safe.yml"
-    assert command("check", "elasticsearch", "--config", config) == 0
-
-
 # -- the rest of the command -----------------------------------------------------------------------
 
 

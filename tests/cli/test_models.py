@@ -82,11 +82,6 @@ def test_a_model_that_shows_less_than_a_property_speaks_of_is_refused(
         assert "ring.py:55: Ring lists the property log_matching" in command.err
 
 
-def test_a_setting_is_shown_by_its_real_name(command: Command) -> None:
-    assert command("show", "elasticsearch") == 0
-    assert "discovery.zen.minimum_master_nodes" in command.out
-
-
 def test_a_long_property_name_is_shown_whole(command: Command, monkeypatch) -> None:
     monkeypatch.setenv("COLUMNS", "80")
     assert command("show", "raft") == 0

@@ -148,6 +148,7 @@ def test_a_release_from_another_file_is_an_assumption(tmp_path):
         "get.sh": "wget https://example.com/etcd-v3.5.1-linux-amd64.tar.gz\n",
     }
     (row,) = audited(write(tmp_path, files))
+    assert unusual(row) == {"atomic_apply": False}
     assert "get.sh:1 names" in " ".join(row.target.cluster.servers[0].workload.notes)
 
 

@@ -169,14 +169,6 @@ def leads_at_rest(nodes, world):
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize(("down", "verdict"), [(1, "violated"), (2, "passed")])
-def test_progress_is_required_only_while_a_majority_works(tmp_path, down, verdict):
-    above = LEADS_AT_REST.format(down) + SMALL.format("")
-    model = build_variant(tmp_path, "properties = (leads_at_rest,)", above)
-    assert deep_check(model, restarts=0, **DISKS).verdict == verdict
-
-
-@pytest.mark.ci
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [

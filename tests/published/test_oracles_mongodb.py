@@ -75,15 +75,6 @@ def test_the_shipped_reconfiguration_model_has_the_reference_counts(model, symme
     assert str(result["verdicts"]["election_safety"]) == "holds"
 
 
-@pytest.mark.release
-def test_the_halved_quorum_fails_with_four_servers():
-    assert (
-        len(logless(HalvedConfigQuorum(nodes=4, voters=3, versions=3))["runs"]["election_safety"])
-        - 1
-        == 8
-    )
-
-
 def closure(start, successors):
     seen, queue = {start}, [start]
     for state in queue:

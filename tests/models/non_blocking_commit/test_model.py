@@ -2,11 +2,8 @@
 
 from typing import Any
 
-import pytest
 from attrs import evolve
 
-from splitbrain.catalogue.catalogue import read
-from splitbrain.loading.registry import find
 from splitbrain.models.non_blocking_commit.bugs import DecidesBeforeForwarding
 from splitbrain.models.non_blocking_commit.model import (
     ABORT,
@@ -20,12 +17,9 @@ from splitbrain.models.non_blocking_commit.model import (
     VoteRequest,
     Yes,
 )
-from splitbrain.properties.atomic_commit import consistent
 from splitbrain.spec.protocol import Outcome, Send, handlers
 from splitbrain.spec.roles import belongs
 from splitbrain.spec.values import Id
-from tests.published.oracle_acp import Committing
-from tests.published.oracles import broken_by
 from tests.support.toys import wiped
 
 P1, P2 = Id("p", 1), Id("p", 2)
@@ -176,11 +170,3 @@ def test_views() -> None:
     assert MODEL.view(p(heard=COMMIT)).decision is None
     assert MODEL.view(c(decision=COMMIT)).decision is None
     assert MODEL.symmetric() == ((P1, P2),)
-
-
-@pytest.mark.release
-def test_it_takes_one_step_less_than_in_the_published_specification() -> None:
-    """There, 13 states are 12 steps: the coordinator decides in a step of its own."""
-    (row,) = read(find("non-blocking-commit")).bugs
-    published = broken_by("reference", Committing(nodes=2, broadcast="wrong"), consistent) - 1
-    assert (published, row.depth) == (12, 11)

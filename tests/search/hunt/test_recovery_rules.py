@@ -292,7 +292,6 @@ def test_random_numbers_differ_between_the_events_of_a_hunt():
     assert phase_after(new_scheduler(RandomTimeouts.model())).run() is None
 
 
-@pytest.mark.ci
 def test_stalls_are_grouped_by_symptom_and_a_known_one_ends_early():
     voters = {"voters": lambda view: [{"n1", "n2"}], "learners": lambda view: {"n3"}}
     adapters = (

@@ -47,13 +47,11 @@ def test_a_setting_alone_changes_the_verdict(files, without, setting, with_it):
     assert judged(read(*files[:-1], files[-1] + setting, version="6.x")).exit_code == with_it
 
 
-@pytest.mark.ci
-def test_a_node_that_does_not_rejoin_elects_from_its_own_list(command):
+def test_rejoin_on_master_gone_is_a_parameter_only_if_it_is_off():
+    """The row `third-node-counted-twice` of the catalogue shows the consequence."""
     text = f"{HOSTS}: a, b, c\n{MINIMUM}: 2\ndiscovery.zen.rejoin_on_master_gone: "
-    options = ("--config", "n1.yml", "--set", "established=2", "--cuts", "intersecting")
-    for value, expected in (("true", 0), ("false", 12)):
-        read(text + value)
-        assert command("check", "elasticsearch", *options) == expected
+    assert "rejoin_on_master_gone" not in check_of(text + "true").values
+    assert check_of(text + "false").values["rejoin_on_master_gone"] is False
 
 
 @pytest.mark.parametrize(

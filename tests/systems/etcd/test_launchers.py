@@ -351,15 +351,6 @@ def test_tags_and_backups_get_no_row(tmp_path):
     assert not inventory(tmp_path).found.problems
 
 
-def test_a_unit_has_the_release_that_a_script_beside_it_downloads(tmp_path):
-    files = {
-        "units/etcd.service": f"[Service]\nExecStart=/bin/{command(1)}\n",
-        "get.sh": "wget https://example.com/etcd-v3.5.1-linux-amd64.tar.gz\n",
-    }
-    (prepared,) = audited(write(tmp_path, files))
-    assert unusual(prepared) == {"atomic_apply": False}
-
-
 def test_a_unit_whose_name_is_in_an_absent_file(tmp_path):
     unit = UNIT.replace("etcd\n", f"etcd --name ${{NAME}} --initial-cluster {listing()}\n")
     (prepared,) = audited(write(tmp_path, {"etcd.service": unit}))

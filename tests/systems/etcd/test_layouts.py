@@ -27,13 +27,6 @@ def test_containers_with_one_data_directory(tmp_path, volume, directory, shared)
     assert any("same data directory" in finding.message for finding in findings) == shared
 
 
-def test_an_unknown_image_that_is_given_the_list_is_a_guess(tmp_path):
-    files = compose(image="me/etcd", command=command(2).removeprefix("etcd "))
-    (prepared,) = audited(write(tmp_path, files))
-    assert unusual(prepared) == {}
-    assert prepared.target.cluster.guesses
-
-
 def vagrant(script):
     text = 'Vagrant.configure("2") { |c| c.vm.provision "shell", path: "a.sh" }\n'
     unit = (

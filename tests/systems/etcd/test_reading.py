@@ -454,6 +454,8 @@ def test_an_unknown_image_with_a_member_list_is_assumed_to_pass_its_flags_on(tmp
     flags = command(2).removeprefix("etcd ")
     (prepared,) = audited(write(tmp_path, compose(image="example/etcd", command=flags)))
     assert prepared.checks[0].values["nodes"] == 3
+    assert unusual(prepared) == {}
+    assert prepared.target.cluster.guesses
     assert "example/etcd passes its settings" in prepared.target.cluster.doubt
 
 
