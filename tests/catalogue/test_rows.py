@@ -20,10 +20,12 @@ def smallest_bug(catalogue):
 SMALLEST = [each.full_name(bug) for each in CATALOGUES if (bug := smallest_bug(each))]
 SLOW = [each.full_name(row) for each in CATALOGUES for row in each.rows if row.slow]
 ALL = [each.full_name(row) for each in CATALOGUES for row in each.rows]
+SMALL = [name for name in SMALLEST if name not in SLOW]
+#: The README's tier has these.
+TINY = {"bully/one-link-deposes-leader", "consul/commit-with-half", "raft/commit-index-falls"}
 
 
-@pytest.mark.ci
-@pytest.mark.parametrize("name", [name for name in SMALLEST if name not in SLOW])
+@pytest.mark.parametrize("name", marked(SMALL, ci=set(SMALL) - TINY))
 def test_the_smallest_bug_of_a_model_is_as_expected(name):
     assert not run(*name.split("/")).problems
 

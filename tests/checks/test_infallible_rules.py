@@ -86,6 +86,7 @@ def test_a_view_may_have_its_id_as_text(tmp_path):
     assert result_of(path).verdict == "holds"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("decorator", "term", "verdict"),
     [

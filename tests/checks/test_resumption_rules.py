@@ -249,6 +249,7 @@ def test_a_new_pass_removes_the_pages_of_the_last(tmp_path):
     assert not first_pages & {file.name for file in (tmp_path / "saved").iterdir()}
 
 
+@pytest.mark.ci
 def test_a_reduction_that_cannot_be_stored_is_named_at_the_start(tmp_path, capsys):
     sb.check(AnnouncesAtOnce(), properties=["never_gets_1"], spill=tmp_path)
     assert "with --spill, the reduction deferred-replies cannot apply" in capsys.readouterr().err

@@ -92,6 +92,7 @@ GUESSED = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("files", GUESSED.values(), ids=GUESSED)
 def test_a_choice_between_readings_is_a_guess(tmp_path, files):
     rows = audited(write(tmp_path, files))
@@ -157,6 +158,7 @@ UNREAD = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("files", UNREAD.values(), ids=UNREAD)
 def test_no_verdict(tmp_path, files):
     rows, unread = with_unread(write(tmp_path, files))

@@ -125,6 +125,7 @@ ENSEMBLES = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", ENSEMBLES)
 def test_an_ensemble_is_one_row_with_its_settings(tmp_path, name):
     row = only_row(tmp_path, ENSEMBLES[name])
@@ -147,6 +148,7 @@ def test_a_linked_image_states_its_assumption_and_version(tmp_path):
     assert cluster.version.text == "3.8.4"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "files",
     [
@@ -287,6 +289,7 @@ MOUNTED = {
 UNSYNC, FLAG = "echo forceSync=no >>", "F=-Dzookeeper.forceSync=no"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "files",
     [

@@ -84,6 +84,7 @@ DOUBTFUL = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("files", DOUBTFUL.values(), ids=DOUBTFUL)
 def test_no_row_can_hold(tmp_path, files):
     rows = audited(write(tmp_path, files))

@@ -66,6 +66,7 @@ UNRELATED = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", UNREAD)
 def test_an_unread_deployment_is_reported_once(tmp_path, name):
     write(tmp_path, {name: UNREAD[name]})

@@ -142,6 +142,7 @@ def test_an_even_split_excuses_no_leader_but_not_two(tmp_path, command, kind, en
     assert command("replay", trace, "--model", half) == 0
 
 
+@pytest.mark.ci
 @engines
 def test_retries_without_a_majority_are_not_suspected(tmp_path, command, engine):
     model = write_pings(tmp_path, RETRIES, kind="recoverable(healed=False)")

@@ -152,6 +152,7 @@ def test_only_a_declaration_allows_a_retry_to_wait_for_healing(arguments, verdic
     assert report.verdict == verdict
 
 
+@pytest.mark.ci
 def test_a_second_search_that_is_cut_off_is_recorded(monkeypatch):
     def tiny_plan(*arguments):
         return second_plan(*arguments).searched(limits=Limits(states=2))

@@ -69,7 +69,6 @@ def test_the_hunt_beside_a_search_gets_no_walks_of_another_model(patched):
         assert helpers.summary(0, Watchdog()) is None
 
 
-@pytest.mark.ci
 def test_a_model_that_cannot_be_compared_is_not_sent(tmp_path):
     model = build_pings(tmp_path, "settings = Locked()", "class Locked(dict):\n    items = None")
     with pytest.raises(TransferError, match="cannot be compared"):

@@ -154,6 +154,7 @@ def test_the_end_of_a_long_wait_is_not_a_stuck_lock(retries):
     assert not any(each.holds for state in overdue for each in state.contenders)
 
 
+@pytest.mark.ci
 def test_a_waiter_may_back_off_from_work_that_is_done():
     def main(node):
         delay = 2

@@ -226,6 +226,7 @@ def test_an_interrupted_table_does_not_hold(report_on):
     assert report_on(table) == (130, "undetermined")
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("grade", "word", "exit_code"),
     [(Grade.UNDETERMINED, "undetermined", 20), (Grade.VACUOUS, "vacuous", 21)],

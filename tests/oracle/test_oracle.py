@@ -87,8 +87,7 @@ def assert_agreement(first_seed, models, kind=RandomModel):
             assert is_right, f"seed {case.seed}, {engine} engine: {each} instead of {expected}"
 
 
-@pytest.mark.ci
-@pytest.mark.parametrize("models", [12, 40])
+@pytest.mark.parametrize("models", [1, pytest.param(40, marks=pytest.mark.ci)])
 def test_a_seeded_share(models):
     assert_agreement(0, models)
 

@@ -54,7 +54,6 @@ def test_some_run_must_reach_the_precondition(tmp_path, monkeypatch, is_sampled,
     assert ("has reached its precondition" in report.reason) != is_sampled
 
 
-@pytest.mark.ci
 def test_the_ordinary_check_may_reach_it_alone(tmp_path, monkeypatch):
     monkeypatch.setattr(attempt.evidence, "is_exercised", lambda *arguments: False)
     model = load(tmp_path, MODEL.format(wins=True)).Subject()

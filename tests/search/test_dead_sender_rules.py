@@ -72,7 +72,6 @@ def test_the_heartbeat_of_a_dead_leader_ends(engine, crash_mode, timing):
     sb.check(Failover(), restarts=1, **scope).assert_holds()
 
 
-@pytest.mark.ci
 @ENGINES
 @MODES
 @pytest.mark.parametrize("patience", [-1, 2])

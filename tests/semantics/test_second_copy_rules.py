@@ -71,7 +71,6 @@ def test_reliable_links_do_not_resend_what_has_arrived(engine, scope):
     assert sb.check(Queue(acknowledges_early=False), engine=engine, **scope).verdict == "holds"
 
 
-@pytest.mark.ci
 @pytest.mark.parametrize("scope", [REBOOT, {"rollouts": 1}], ids=str)
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 def test_that_run_replays(command, tmp_path, suffix, scope):

@@ -180,6 +180,7 @@ def test_the_installed_models_can_be_called() -> None:
         check_signatures(model.protocol)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("right", "wrong", "message"), ODD)
 def test_a_malformed_model_is_not_an_internal_error(
     command: Command, tmp_path: Path, right: str, wrong: str, message: str

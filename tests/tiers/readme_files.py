@@ -1,4 +1,7 @@
-"""The files of the README's tier. A test in any other file first runs in CI."""
+"""The files that the README's tier imports. A test in any other file first runs in CI.
+
+Collecting all files would take a third of that tier's time, and need further packages.
+"""
 
 from fnmatch import fnmatch
 

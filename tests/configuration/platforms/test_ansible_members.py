@@ -111,6 +111,7 @@ def test_three_members(tmp_path, name):
     assert prepared.checks[0].values["nodes"] == 3
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", UNDECIDED)
 def test_no_verdict(tmp_path, name):
     clusters = audited(write(tmp_path, UNDECIDED[name]))

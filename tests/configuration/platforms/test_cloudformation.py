@@ -81,6 +81,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("files", "nodes", "expect"), READ.values(), ids=READ)
 def test_a_stack_gives_one_cluster(tmp_path, files, nodes, expect):
     (cluster,) = audited(write(tmp_path, files))

@@ -134,6 +134,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("text", "nodes", "expect"), READ.values(), ids=READ)
 def test_one_cluster_is_read(tmp_path, text, nodes, expect):
     write(tmp_path, FILES | {"main.tf": text, "out/.keep": ""})

@@ -30,6 +30,7 @@ def test_only_the_controller_deposes_a_leader():
     assert informed.state.leader == N2
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("links", "minimum", "verdict"), [(1, 2, "holds"), (2, 1, "holds"), (2, 2, "violated")]
 )

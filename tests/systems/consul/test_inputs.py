@@ -138,6 +138,7 @@ def test_parameters(tmp_path, files, expected):
     assert prepared.checks[0].values.items() >= expected.items()
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("files", "line", "message"),
     [
@@ -297,6 +298,7 @@ def per_host(extra):
     return {f"h{n}/c.hcl": f'{text}bind_addr = "10.0.0.{n}"\n{extra.format(n)}' for n in "123"}
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("files", "message"),
     [

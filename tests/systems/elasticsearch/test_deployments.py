@@ -176,6 +176,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name):
     text, expected = READ[name]
@@ -183,6 +184,7 @@ def test_parameters(name):
     assert {key: values[key] for key in expected} == expected
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("problem", REFUSED)
 def test_no_verdict(problem):
     message = refusal(REFUSED[problem])

@@ -254,6 +254,7 @@ REJECTED = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]
@@ -268,6 +269,7 @@ def problems_of(path):
         return str(error)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("message", REJECTED)
 def test_errors_have_a_location(tmp_path, message):
     (name,) = files = REJECTED[message]

@@ -45,6 +45,7 @@ def at(host, port=8761):
     return f"eureka.instance.hostname: {host}\nserver.port: {port}\n"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("text", "nodes", "peers_found"),
     [

@@ -148,6 +148,7 @@ def test_replicas_per_rack(tmp_path, racks, expected):
     assert values(compose(tmp_path, services), "per_host") == [(expected,)]
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("command", "expected"),
     [

@@ -256,6 +256,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name, tmp_path):
     files, expected = READ[name]
@@ -265,6 +266,7 @@ def test_parameters(name, tmp_path):
     assert {key: check.values.get(key) for key in expected} == expected
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("message", REFUSED)
 def test_no_verdict(message, tmp_path):
     (prepared,) = audited(write(tmp_path, REFUSED[message]))

@@ -47,6 +47,7 @@ def test_bystanders_are_no_cluster(tmp_path, files):
     assert checks_in(tmp_path, files) == []
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("master", "expected"),
     [
@@ -134,6 +135,7 @@ data: {redis-additional.conf: min-replicas-to-write 1}
 BITNAMI = "architecture: replication\nsentinel: {enabled: true}\n"
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("text", "expected"),
     [

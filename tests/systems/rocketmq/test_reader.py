@@ -185,6 +185,7 @@ def test_values_are_parsed_as_the_server_does(tmp_path, line, version, parameter
     assert (check.values[parameter], bool(notable(check.spec.diagnostics))) == (value, warned)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("files", "problem"),
     [

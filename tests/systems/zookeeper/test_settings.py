@@ -75,6 +75,7 @@ def test_listed_servers_are_counted(tmp_path, text, voters, observers):
     assert bool(check.spec.single) == (voters == 1)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(("text", "message"), REFUSED)
 def test_invalid_or_unknown_lines_are_located(tmp_path, text, message):
     with pytest.raises(ConfigurationError, match=rf"zoo\.cfg:\d+: .*{re.escape(message)}"):
