@@ -81,6 +81,7 @@ def test_values_without_a_probe_contradict_the_assumed_gate():
     assert row.checks[0].values["gate"] == "started"
 
 
+@pytest.mark.release
 def test_a_cluster_that_is_undetermined_for_one_reason_takes_one_line(command):
     write(Path(), {"application.properties": FIRST + SECOND})
     assert command("audit", "--jobs", 1) == 20

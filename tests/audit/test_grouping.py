@@ -95,6 +95,7 @@ FOLDERS = {
 }  # fmt: skip
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", FOLDERS)
 def test_nodes_are_grouped_into_clusters(name: str, tmp_path: Path) -> None:
     files, expected = FOLDERS[name]

@@ -61,6 +61,7 @@ def test_an_image_under_any_key_makes_a_chart_count(value, problems):
     assert len(inventory(".").found.problems) == problems
 
 
+@pytest.mark.release
 @needs_helm
 def test_a_chart_that_renders_no_cluster_is_named():
     write(Path("web"), {"Chart.yaml": CHART, "templates/a.yml": COMPOSE, ".helmignore": "a.yml"})

@@ -84,6 +84,7 @@ def test_a_cluster_is_stopped_while_its_checks_are_prepared(monkeypatch):
     assert [problem.rule for problem in prepared.problems] == [RULE]
 
 
+@pytest.mark.release
 def test_the_timer_ends_a_pattern_that_backtracks_without_end():
     site = f"""
     - hosts: all

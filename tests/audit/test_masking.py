@@ -70,7 +70,7 @@ def test_an_invalid_value_from_the_environment_is_masked(name, value, command, m
     assert "***" in text and not re.search("(?i)zebra|quokka", text)
 
 
-@pytest.mark.parametrize("source", ["environment", "file"])
+@pytest.mark.parametrize("source", ["environment", pytest.param("file", marks=pytest.mark.release)])
 def test_names_in_reports_diagrams_and_file_names_are_masked(source, command, monkeypatch):
     if source == "file":
         write(Path(), {".env": "API_TOKEN=Zebra1234\n"})
@@ -161,6 +161,7 @@ def test_other_variables_stay():
     assert secrets.redact("orders-2024") == "orders-2024"
 
 
+@pytest.mark.release
 def test_a_new_field_is_masked_but_identifiers_and_real_paths_are_not():
     @frozen
     class Result:

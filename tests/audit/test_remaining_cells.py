@@ -38,6 +38,7 @@ def in_baseline(row, rules, **search):
     return judgement
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("accepted", [in_settings, in_baseline])
 @pytest.mark.parametrize(("rules", "code"), [([WARNING], 12), ([ERROR], 20), ([ERROR, WARNING], 0)])
 def test_an_accepted_error_does_not_accept_a_warning(accepted, rules, code):

@@ -249,6 +249,7 @@ def test_a_limit_during_the_guess_leaves_the_check_undetermined():
     assert verdict(KINDS["step"](), Endless) == "undetermined"
 
 
+@pytest.mark.release
 def test_a_stored_search_without_symmetry_makes_no_guess(guesses, tmp_path):
     assert verdict(KINDS["step"](), checkpoint=tmp_path) == "holds"
     assert guesses == [[]]

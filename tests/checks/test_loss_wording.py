@@ -174,6 +174,7 @@ class DeclaredSet(Greeting):
     environment = sb.Environment(network="set", links="reliable")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", ["safe", "settles"])
 def test_a_deep_check_does_not_say_both(command, name):
     command("check", f"{__file__}:DeclaredSet", "--deep", "--property", name, "--workers", 1)

@@ -83,6 +83,7 @@ def test_a_false_claim_of_symmetry_is_given_up():
         check(lopsided, reduce=True, symmetry=True)
 
 
+@pytest.mark.release
 @engines
 def test_a_pass_that_is_never_confirmed_does_not_hold(engine, monkeypatch):
     monkeypatch.setattr(DeadMessages, "refine", lambda self: True)

@@ -116,6 +116,7 @@ def test_random_pairs_agree_with_a_naive_search(engine, symmetry):
     assert results > {("holds", None), ("vacuous", None), ("violated", 0), ("violated", 2)}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("nodes", "states"), [(3, 288), (6, 50_816)])
 def test_two_phase_commit_has_the_published_counts(nodes, states):
     report = check(find(TWO_PHASE).protocol(nodes=nodes), reduce=False)

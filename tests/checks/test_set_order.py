@@ -115,6 +115,7 @@ def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
         check(choosing(expression, source=source), engine="table" if source else "reference")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "expression",
     first_is_fast(
@@ -141,6 +142,7 @@ def no_processes(monkeypatch):
     monkeypatch.setattr(confirm, "ask_again", lambda *_: None)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("constants", "expression"),
     [

@@ -101,6 +101,7 @@ def test_a_change_that_only_a_worker_has_seen_counts(command, tmp_path, monkeypa
     assert recorded[0] == {"leads"}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("option", ["--no-reduce", "--symmetry", "--reduce"])
 def test_a_shipped_model_is_no_exception(command, option):
     question = "len({n.follows for n in nodes if n.follows and n.leads and n.voted and n.log}) <= 1"

@@ -39,6 +39,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
+@pytest.mark.release
 def test_a_line_for_each_cluster_and_the_worst_on_top(command: Command, folder: Path) -> None:
     assert command("audit", ".") == 12
     first, second, *rest = command.out.splitlines()

@@ -161,6 +161,7 @@ MUTATION = (
 COUNTER = "import itertools\nCOUNT = itertools.count(7)\n\n\n@frozen\nclass Token:\n    n: int = 0"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("changes", "message"),
     [

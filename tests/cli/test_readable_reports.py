@@ -23,6 +23,7 @@ def starter(command, tmp_path, monkeypatch):
     sys.modules.pop("starter", None)
 
 
+@pytest.mark.release
 def test_the_cluster_is_followed_by_the_table_the_fix_and_a_short_trace(command, monkeypatch):
     monkeypatch.chdir(ROOT)
     monkeypatch.setenv("COLUMNS", "80")

@@ -157,6 +157,7 @@ def test_junit_tells_the_same(command: Command, blessed: str, tmp_path: Path) ->
     assert bad[0].tag == "failure" and bad[0].get("message") == "depth is 2, expected 3"
 
 
+@pytest.mark.release
 def test_rows_are_chosen_by_name_by_model_and_by_patience(
     command: Command, blessed: str, tmp_path: Path
 ) -> None:

@@ -135,6 +135,7 @@ def test_tables_that_outgrow_memory_keep_the_last_level(command, tmp_path, early
     assert_resumes(command, kept, states_within(command, 6))
 
 
+@pytest.mark.release
 def test_a_damaged_shard_keeps_the_last_level(command, tmp_path, early):
     def damage(coordinator, patch):
         with coordinator.fleet._hosts[0]._shards[0]._file.opened("r+b") as stream:

@@ -165,6 +165,7 @@ def test_gaps_allow_missing_lines(validate):
     assert validate(sampled, "--requests", 0, "--gaps") == 0
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("network", ["set", "bag", "fifo"])
 def test_events_match_by_name_sender_and_fields(validate, network):
     ask = {"node": "n2", "event": "RequestVote", "from": "n1", "message": {"term": 1}}

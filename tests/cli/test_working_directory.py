@@ -17,6 +17,7 @@ from splitbrain.table.native import cache, kernel_cache
 from tests.support.cli_samples import write_catalogue, write_model
 from tests.support.places import ROOT
 from tests.support.processes import HUNG
+from tests.tiers.markers import marked
 
 #: What a Python process imports or looks for while it starts. A file of that name records its run.
 MODULES = ("signal", "random", "pickle", "selectors", "multiprocessing", "msvcrt", "attrs", "click")
@@ -62,7 +63,7 @@ def assert_exit(done, code):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("method", METHODS)
+@pytest.mark.parametrize("method", marked(METHODS, release=METHODS[1:]))
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [

@@ -60,7 +60,7 @@ def test_the_shared_layer_names_no_system():
     assert found == RELEASED
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_table_has_the_id_of_every_cause_and_no_other():
     kinds = tuple({f"{id.partition('/')[0]}/" for id in SHARED | SPECIFIC})
     used = {

@@ -50,7 +50,7 @@ def test_words_are_those_of_sdssplitargs(line, words):
     assert split(line) == words
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @given(st.lists(st.text(max_size=6), max_size=5))
 @example(["\\", '"', "'", "\\'"])
 def test_words_quoted_as_redis_does_are_read_back(words):

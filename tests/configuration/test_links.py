@@ -125,7 +125,7 @@ ENSEMBLES = {
 }
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("name", ENSEMBLES)
 def test_an_ensemble_is_one_row_with_its_settings(tmp_path, name):
     row = only_row(tmp_path, ENSEMBLES[name])

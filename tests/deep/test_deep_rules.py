@@ -66,7 +66,7 @@ def test_a_row_names_the_optional_properties_that_it_does_not_show():
     assert (row.grade, row.undecided) == (Grade.HOLDS, ("b", "c"))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_faults_of_disks_are_limits_by_default(tmp_path):
     report = deep_check(build_variant(tmp_path, above=SMALL.format("")), **DISKS)
     report.assert_passes()

@@ -69,7 +69,7 @@ def test_declared_links_keep_the_implied_failure_detector(links):
     assert report.grades["crashes"] is Grade.BUG
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_the_report_names_the_loss_and_a_command_that_repeats_it(command):
     options = "--deep", "--crashes=0", "--drops=0", "--workers=1"
     assert command("check", f"{streams.__file__}:Stream", *options) == 12

@@ -163,7 +163,7 @@ def test_a_frequent_fault_is_searched_twice_and_with_each_bound(restarts, rounds
     assert summary.endswith(cause)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_idle_workers_may_begin_the_frequent_pairs_during_the_last_row(monkeypatch):
     run = TrialRunner.run
     in_view = []

@@ -317,6 +317,7 @@ def late_accept():
     return Simulation.from_trace(ROOT / "tests/errata/runs/late-accept.trace", model)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("kind", "width"),
     [

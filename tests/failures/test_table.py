@@ -102,6 +102,7 @@ def test_each_command_reruns_its_cell(audit, command):
         assert command.json(*shlex.split(entry["command"])[1:])["verdict"] == entry["verdict"]
 
 
+@pytest.mark.release
 def test_check_prints_the_table_of_audit(audit, command):
     cluster = audit(THREE + "sync: no\n")
     checked = command.json("check", "ledger", "--config", "ledger.yml")

@@ -15,6 +15,8 @@ ACT = {"type": "timeout", "name": "act"}
 IDLE = {"type": "timeout", "name": "idle"}
 RESTART = "--crashes=1", "--restarts=1"
 
+pytestmark = pytest.mark.release
+
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory):
@@ -62,19 +64,16 @@ def draws(folder, *requests):
     return [json.loads(line)["sends"][0]["label"] for line in result.stdout.splitlines()]
 
 
-@pytest.mark.release
 @pytest.mark.parametrize("search", ["hunt", "random"])
 @pytest.mark.parametrize("action", ["pooled_timer", "pooled_channel", "stored_time"])
 def test_correct_code_has_no_finding(check, action, search):
     assert check(action, *RESTART, search=search) == 20
 
 
-@pytest.mark.release
 def test_a_hunt_begins_after_the_initialization_of_packages(check):
     assert check("uptime") == 20
 
 
-@pytest.mark.release
 @pytest.mark.parametrize(
     ("action", "advice"),
     [
@@ -159,18 +158,15 @@ def go_test(folder, path):
     return run(["go", "test", "-vet=off", "-args", path], folder).stdout
 
 
-@pytest.mark.release
 def test_an_exported_run_of_0_5_0_replays(folder):
     assert "one_leader is violated" in go_test(folder, "draw_after_restart.jsonl")
 
 
-@pytest.mark.release
 def test_the_clock_of_0_5_0_can_be_turned_off(folder, monkeypatch):
     monkeypatch.setitem(ENVIRONMENT, "SPLITBRAIN_GO_CLOCK", "continue")
     assert "PASS" in go_test(folder, "draw_after_restart.jsonl")
 
 
-@pytest.mark.release
 @pytest.mark.parametrize("search", ["hunt", "random"])
 def test_a_new_run_replays(folder, check, command, tmp_path, search):
     out = f"--out={tmp_path}/run.trace", f"--out={tmp_path}/run.jsonl"

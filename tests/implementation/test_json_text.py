@@ -87,6 +87,7 @@ def test_a_new_trace_has_the_fields_and_replays(command, file):
     assert command("replay", file, "--model=ballot.py") == 0
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("file", ["leaders.trace", "leaders.json", "error.trace", "error.json"])
 def test_an_earlier_trace_replays(command, file):
     assert command("replay", file, "--model=ballot.py") == 0

@@ -69,6 +69,7 @@ def test_an_exhaustive_search_needs_a_key(adapter, command, search):
     assert command("simulate", adapter, "--steps", 3) == 0
 
 
+@pytest.mark.release
 def test_a_panic_is_one_shortened_finding_that_replays(adapter, command, tmp_path):
     files = [tmp_path / f"run.{kind}" for kind in ("trace", "json", "jsonl", "html")]
     out = [f"--out={file}" for file in files]

@@ -62,6 +62,7 @@ def test_roles_are_listed_if_there_are_several() -> None:
     assert not any(event.roles for event in describe_events(find("raft").protocol))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("model", installed(), ids=lambda model: str(model.name))
 def test_handlers_send_only_the_listed_messages(model: Model) -> None:
     """Compare the table with the messages sent in the first states of a search with many faults."""

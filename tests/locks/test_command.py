@@ -46,6 +46,7 @@ def test_a_counterexample_is_a_story_that_replays(command):
     assert command("replay", "run.trace", "--model", "job.py") != 0
 
 
+@pytest.mark.release
 def test_the_example_is_violated(command, monkeypatch):
     keep_rows(monkeypatch, "crash", "pause", "failover")
     assert command("check", "job.py", *SMALLEST, "--json-trace", "--out", "run.svg") == 12
@@ -58,6 +59,7 @@ def test_the_example_is_violated(command, monkeypatch):
     assert command(*shlex.split(cells["failover"]["command"])[1:]) == 12
 
 
+@pytest.mark.release
 def test_the_starter_releases_atomically_and_passes(command):
     assert command("new", "redis", "--adapter", "lock") == 2
     assert command("new", "mine", "--adapter", "lock") == 0

@@ -31,6 +31,7 @@ def tries_once(node, first_lease=3):
         db.release(node.name)
 
 
+@pytest.mark.release
 def test_a_contender_starts_after_the_last_fault():
     assert violations(program(tries_once, crashes=1)) == {}
     orphaning = program(lambda node: tries_once(node, FOREVER), crashes=1)

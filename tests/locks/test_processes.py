@@ -296,6 +296,7 @@ def test_each_process_registers_its_own_functions(write, library, decorator):
     assert results(lambda node: import_module("shop").work() == node.name) == {True}
 
 
+@pytest.mark.release
 def test_the_id_of_a_celery_app_repeats_for_one_contender():
     celery = pytest.importorskip("celery")
     assert len(results(lambda node: celery.Celery().oid)) == 2

@@ -50,7 +50,7 @@ def test_a_rounded_lease_can_be_almost_a_second_shorter(rounded, startup_seconds
     assert violations(lock(rounded, 0.99, startup_seconds)) == {}
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_rounded_deadline_of_the_holder_is_found():
     def main(node):
         while not node.db().take(time.time(), time.time() + 2):

@@ -80,6 +80,7 @@ def test_each_main_entry_has_an_example():
     assert main <= {example.id for example in examples()}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("code", list(examples()))
 def test_example(code, tmp_path, monkeypatch):
     # A real module, because the checker reads the source of a model.

@@ -240,7 +240,7 @@ FIXES = {
 }
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(("fix", "seed"), FIXES.items())
 def test_the_oracle_notices_when_a_fix_is_undone(fix, seed, monkeypatch):
     case, expected = next(solved(seed))
@@ -258,14 +258,14 @@ def identity_is_allowed(monkeypatch):
     monkeypatch.setattr(f"{confirm}._verify_set_order", lambda *_: ())
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("models", iterations(len(STYLES), release=70, soak=700))
 @pytest.mark.usefixtures("identity_is_allowed")
 def test_plain_properties(models):
     assert_agreement(0, models, PlainModel)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("seed", "owner", "rule"),
     [

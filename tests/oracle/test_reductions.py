@@ -183,6 +183,7 @@ def test_each_side_condition_is_needed(name, monkeypatch):
     assert is_noticed(case, expected)
 
 
+@pytest.mark.release
 def test_a_refuted_pass_traces_back_a_state_that_cannot_recover():
     # This model also has an `@at_rest` property, whose livelocks are sought after the search.
     case = QuorumModel(190)

@@ -15,6 +15,7 @@ from tests.support.output_schema import VALIDATOR
 MAJORITY = "2 * len(votes) > self.nodes"
 
 
+@pytest.mark.release
 def test_a_proof_is_written_and_checked_again(command, tmp_path):
     out = tmp_path / "bully.proof"
     assert command("prove", "bully-election", "--out", out) == 0
@@ -99,6 +100,7 @@ def test_the_command_and_the_package_load_without_the_solver():
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
 
 
+@pytest.mark.release
 def test_inference_reports_progress_and_stops_at_the_time_limit(monkeypatch):
     statuses = []
     ticks = count()

@@ -81,6 +81,7 @@ def compare(folder, seed):
     return counts
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "seeds",
     [

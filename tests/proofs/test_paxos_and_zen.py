@@ -73,6 +73,7 @@ def test_no_faulty_paxos_is_proved(plan):
     assert not proves_agreement(plan.protocol)
 
 
+@pytest.mark.release
 def test_a_fault_that_needs_six_acceptors_is_not_proved():
     assert not proves_agreement(AtMostThree())
 
@@ -105,6 +106,7 @@ def test_no_minimum_below_a_majority_is_proved(nodes, minimum):
     assert not proves_no_split_brain(Elasticsearch(nodes=nodes, minimum_master_nodes=minimum))
 
 
+@pytest.mark.release
 def test_a_wrong_minimum_gets_a_real_run():
     report = prove(Elasticsearch(nodes=5, minimum_master_nodes=2))
     assert report.verdict == "violated"

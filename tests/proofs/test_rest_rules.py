@@ -105,7 +105,7 @@ def test_the_faulty_twin_is_proved_only_where_it_is_correct(build):
     assert not is_proved(build(HALF, nodes=4))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("nodes", [2, 3, 4, 5])
 @pytest.mark.parametrize("member", ["pass", HALF], ids=["majority", "half"])
 @pytest.mark.parametrize("cut", ["symmetric", "intersecting", "one-way", "star"])
@@ -187,7 +187,7 @@ def test_each_write_is_checked_against_its_annotation(build, place):
     assert not is_proved(build(ILL_TYPED[place]))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("place", ILL_TYPED)
 def test_a_write_that_fits_keeps_the_proof(build, place):
     assert is_proved(build(ILL_TYPED[place].replace("None", "False")))

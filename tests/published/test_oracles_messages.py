@@ -51,6 +51,7 @@ def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: 
     assert set(map(str, answer["verdicts"].values())) <= {"holds"}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "model",
     [

@@ -48,6 +48,7 @@ def stored(name):
     return rerun(run, find(run.model), controls=catalogued_fixes).trace
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "changes"),
     [

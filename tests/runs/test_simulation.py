@@ -209,6 +209,7 @@ def opens_with_its_violation(file):
     assert claimed.is_progress or claimed.name in {*sim.violations, *sim.reached}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", ["raft/vote-without-log", "two_phase_commit/*"])
 def test_a_counterexample_opens_at_its_end(name):
     pattern = f"models/{name.replace('/', '/counterexamples/')}.trace"

@@ -257,7 +257,7 @@ class Resigning(Counting):
         return sb.Outcome(evolve(s, leads=False))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_deep_check_finds_it():
     model = variant(environment=sb.Environment())
     report = sb.deep_check(model(), crashes=0, pauses=0, drops=0, workers=1)

@@ -216,6 +216,7 @@ def test_a_nearly_finished_search_takes_no_walks(early, monkeypatch):
     assert len(check(unsafe(engine="table")).results[0].run) - 1 == DEPTH
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("reductions", [["dead-messages"], True], ids=["dead messages", "all"])
 def test_a_reduced_search_is_accompanied_too(early, reductions):
     plan = plan_of("paxos/own-value-beats-accepted", 5)[0]

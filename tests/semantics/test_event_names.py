@@ -45,7 +45,7 @@ def test_a_timer_named_heal_ends_no_partition(engine):
     assert report.verdict.name == "VACUOUS"
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @engines
 @pytest.mark.parametrize("prop", [low, rising, started], ids=lambda prop: prop.name)
 @pytest.mark.parametrize("decorator", [timeout, request])

@@ -103,7 +103,7 @@ def anything(views):
     return True
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("odd", IDS, ids=str)
 @pytest.mark.parametrize("name", METHODS)
 def test_an_asymmetric_method_gets_the_plain_verdict(name, odd):

@@ -121,7 +121,7 @@ def test_verdicts(model, heal, expected, engine):
     assert verdicts(model(2), heal=heal, engine=engine) == expected
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(("heal", "found"), [("any", 2), ("at-rest", 1), ("never", 0)])
 @pytest.mark.parametrize("search", ["hunt", "random", "dfs"])
 def test_other_searches(search, heal, found):

@@ -178,7 +178,7 @@ class Linked(Raft):
     properties = (a_leader_hears_a_majority,)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("pre_vote", [False, True])
 def test_only_check_quorum_replaces_a_leader_that_receives_nothing(pre_vote):
     scope = {"cuts": "into", "detector": "perfect", "requests": 0}

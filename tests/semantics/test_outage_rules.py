@@ -192,7 +192,7 @@ def test_a_reduced_run_loses_the_dead_message_ahead_too(detector):
     assert "dead-messages" in report.report.reductions
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("search", ["hunt", "random"])
 @pytest.mark.parametrize("network", ["bag", "fifo", "set"])
 def test_walks_lose_messages(search, network):
@@ -207,7 +207,7 @@ def test_a_diagram_shows_every_message_of_a_closed_channel_as_lost():
     assert "n1 → n2 Number(value 1), and 1 more" in trace_text(trace)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("suffix", [".trace", ".itf.json"])
 @pytest.mark.parametrize("option", ["--network=bag", "--network=fifo", "--property=no_gap"])
 def test_a_stored_run_replays(command, tmp_path, suffix, option):

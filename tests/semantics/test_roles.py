@@ -72,7 +72,7 @@ def test_a_process_whose_role_has_no_handler_of_restart_just_comes_back() -> Non
     assert after(system, "crash client1", "restart client1").locals == start.locals
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("by", ["timeout", "request", "poll"])
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("storage", ["write-through", "write-back"])

@@ -88,7 +88,7 @@ def verdicts(model, **options):
     return [*map(str, report.verdicts.values())]
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @ENGINES
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("model", [Joining(), Leaving()])

@@ -40,7 +40,7 @@ def selecting(ahead):
     return type("Variant", (Selecting,), {"ahead": ahead})
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @engines
 @pytest.mark.parametrize("options", [{}, {"symmetry": True}, {"drops": 1, "crashes": 1}])
 def test_a_selection_gives_the_same_search(engine, options):

@@ -96,7 +96,7 @@ def test_a_message_to_a_node_that_never_restarts_is_discarded() -> None:
     assert len(after(system, "ask client1", "Ask server1", "crash client1").flight) == 1
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(
     "budget",
     [

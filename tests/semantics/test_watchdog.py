@@ -97,7 +97,7 @@ def checked(where: str, *properties: Property, number: int = 0, **more: Any) -> 
     return check(Plan(Model("s", Sleeper), protocol, Environment(), properties, request))
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("engine", ["reference", "table"])
 @pytest.mark.parametrize("where", ["handler", "view", "property"])
 def test_a_function_that_never_returns_is_ended_and_named(engine: Any, where: str) -> None:

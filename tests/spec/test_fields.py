@@ -267,7 +267,7 @@ def test_many_generated_properties(kind):
     assert len(assert_same_verdicts(kind, range(3, 200))) > 1
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("fields", [["term"], None])
 @pytest.mark.parametrize("style", STYLES)
 def test_each_use_of_a_view(style, fields):
@@ -277,7 +277,7 @@ def test_each_use_of_a_view(style, fields):
     assert outcome(prop, view)[0] == "violated"
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @engines
 @pytest.mark.parametrize("fields", [["term"], None])
 @pytest.mark.parametrize("change", CHANGES)
@@ -354,7 +354,7 @@ def test_a_simulation_and_a_hunt_see_an_undeclared_field():
     assert outcome(prop, search="hunt", walks=20, time_limit=3600)[0] == "violated"
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_checkpoint_that_trusted_a_users_fields_is_outdated(tmp_path):
     prop = sb.invariant(fields=["term"])(claim(lambda views: True))
     plan = check(model(prop), reduce=False).report.plan

@@ -285,6 +285,7 @@ def test_the_table_shows_the_next_failure(name, label):
     assert (judgement.exit_code == 0) == (label != "violated")
 
 
+@pytest.mark.release
 def test_a_piped_outage_is_an_error_in_every_mode(command, monkeypatch):
     stdin = io.TextIOWrapper(io.BytesIO(real("etcd-nospace-simple").encode()))
     monkeypatch.setattr("sys.stdin", stdin)
@@ -298,6 +299,7 @@ def test_a_piped_outage_is_an_error_in_every_mode(command, monkeypatch):
     assert command("check", "kafka", "--config", path, "--crashes", 0, "--workers", 1) == 20
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "down"), [("etcd-two-down-table", "n4=1,n5=1"), ("etcd-one-down-stdout", "n5=1")]
 )

@@ -168,6 +168,7 @@ SEQUENCES = {
 }
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", sampled(COMBINED))
 def test_combined_faults_get_their_sequence(name, tmp_path):
     (report,) = reports_of(COMBINED[name], tmp_path)
@@ -211,6 +212,7 @@ def test_an_old_consul_in_which_every_cell_holds_has_no_caution(tmp_path):
     assert report["caution"] is None
 
 
+@pytest.mark.release
 def test_a_write_concern_that_the_output_leaves_open_only_may_be_unsafe(tmp_path):
     status = {"status.txt": (HERE / "output/mongodb-healthy.txt").read_text()}
     # Only this field shows a release whose default is known.
@@ -219,6 +221,7 @@ def test_a_write_concern_that_the_output_leaves_open_only_may_be_unsafe(tmp_path
     assert report["answer"].startswith("w majority: holds; w 1: violated")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("files", "rule", "first"),
     [

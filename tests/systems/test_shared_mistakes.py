@@ -46,6 +46,7 @@ def test_the_correct_project_has_no_finding(tmp_path, system):
     assert not findings(row) and not row.target.cluster.guesses
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("system", SERVICES)
 @pytest.mark.parametrize("rule", MISTAKES)
 def test_a_mistake_is_found_on_every_system(tmp_path, system, rule):

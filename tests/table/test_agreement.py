@@ -98,7 +98,7 @@ PEERS = [
 ]
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.smoke
 @pytest.mark.parametrize("model", PEERS, ids=str)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])

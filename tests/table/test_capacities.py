@@ -49,6 +49,7 @@ def test_several_workers(workers: int) -> None:
     assert_agreement(asked(RAFT, workers=workers))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("name", "search"),
     [("elasticsearch", "bfs"), ("bully", "dfs"), ("bully", "random"), ("zab", "bfs")],

@@ -103,6 +103,7 @@ def assert_alike(question: Question, place: Path, first: int = 20) -> None:
         assert searched(asked) == without
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("many", iterations(20, soak=200))
 def test_protocols_drawn_at_random(place: Path, many: int) -> None:
     def test(
@@ -218,6 +219,7 @@ def test_a_model_is_not_asked_again(
     assert (place / NAME).stat().st_mtime_ns == whole
 
 
+@pytest.mark.release
 @pytest.mark.smoke
 def test_reports_of_the_command_line(
     place: Path, runs: Callable[[], int], command: Command, monkeypatch: pytest.MonkeyPatch

@@ -81,6 +81,7 @@ def test_a_trace_is_written_a_line_a_step(name: str) -> None:
     )
 
 
+@pytest.mark.release
 @settings(max_examples=20, deadline=None)
 @given(trapped_runs())
 def test_a_trap_is_kept_in_both_formats(trace: Trace) -> None:

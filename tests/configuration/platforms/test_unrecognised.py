@@ -101,7 +101,7 @@ def test_the_unchanged_deployments_are_accepted(tmp_path, files):
     assert not prepared.problems
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize("files", [COMPOSE, KUBERNETES])
 def test_the_unchanged_deployments_hold(tmp_path, files):
     assert verdicts(tmp_path, files) == ["holds"]
@@ -139,7 +139,7 @@ PIECES = [
 ]
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @settings(deadline=None, max_examples=100)
 @given(st.randoms(use_true_random=True))
 def test_damaged_files_give_located_errors(tmp_path_factory, rng):

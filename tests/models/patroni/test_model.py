@@ -167,7 +167,7 @@ def test_settings_that_patroni_does_not_run_with_are_rejected(settings):
         Patroni(**settings)
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("settings", "partitions", "parameter", "longest"),
     [

@@ -119,6 +119,7 @@ class Office(sb.Protocol):
         return sb.Outcome(evolve(s, served=s.served + 1))
 
 
+@pytest.mark.release
 def test_episodes_change_nothing_in_a_search_that_holds(request):
     plain = found(check(plan_of(Office())))
     request.getfixturevalue("early")
@@ -191,6 +192,7 @@ def test_the_base_scope_is_continued_if_the_episodes_find_nothing(early, base_se
     assert report.verdict == "passed"
 
 
+@pytest.mark.release
 def test_a_base_scope_that_ends_soon_is_searched_once(base_searches):
     sb.deep_check(Office(), requests=2, **NO_FAULTS)
     assert base_searches == [None]

@@ -87,6 +87,7 @@ def suitable_cases(kind):
             yield case, system
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("models", [25, pytest.param(120, marks=pytest.mark.release)])
 @pytest.mark.parametrize(
     "kind",
@@ -122,6 +123,7 @@ def test_positions_and_suspects_agree_with_the_system(positions, monkeypatch, ki
     assert all(seen[each] for each in (*kinds, "bag", "set", "fifo", "left down", True, False))
 
 
+@pytest.mark.release
 def test_a_round_takes_no_step_of_a_rollout(positions):
     kinds = set()
     cases = (each for each in suitable_cases(OperatedModel) if "rollouts" in each[0].scope)

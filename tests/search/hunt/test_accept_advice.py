@@ -51,6 +51,7 @@ def test_the_advised_command_makes_a_test_pass(command, monkeypatch):
     hunt()
 
 
+@pytest.mark.release
 def test_no_command_is_advised_for_an_adapter_that_it_cannot_load():
     class Local(ballots.Ballot):
         pass

@@ -92,7 +92,7 @@ def test_a_slow_election_is_no_stalled_one(rounds, patience, version, is_stuck):
     assert bool(phase.run()) == is_stuck
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_goal_that_is_the_only_stage_may_be_slow_too():
     recovery = Recovery(periodic="tick", goal=lambda views: any(view.leads for view in views))
     run = simulation(declaring(recovery=recovery).model(patience=400))
@@ -108,7 +108,7 @@ def test_the_wait_for_a_slow_election_can_be_interrupted():
         FailoverPhase(run.system, run.state, Ending((0, 1), loses_messages=False)).run()
 
 
-@pytest.mark.ci
+@pytest.mark.release
 def test_a_failover_may_take_thousands_of_ticks(full_work):
     run = simulation(declaring(recovery=Recovery(periodic="tick")).model(patience=4_000))
     phase = FailoverPhase(run.system, run.state, Ending((0, 1, 2), loses_messages=False))

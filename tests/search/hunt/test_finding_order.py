@@ -52,6 +52,7 @@ def printed(command):
     return [re.sub(r"_\d", "", n) for n in re.findall(r"counterexample to (\w+)", command.out)]
 
 
+@pytest.mark.release
 def test_a_violation_precedes_one_trace_for_each_exception_and_stall(command):
     command(*HUNT)
     assert printed(command) == ["terms_are_low", "no_panic", "recovers"]

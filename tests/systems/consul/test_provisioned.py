@@ -89,6 +89,7 @@ READ = {
 }
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("files", READ.values(), ids=READ)
 def test_three_servers_that_expect_three(tmp_path, files):
     (cluster,) = audited(write(tmp_path, files))

@@ -104,6 +104,7 @@ def test_rollout_without_volumes_needs_the_gate():
     }
 
 
+@pytest.mark.release
 def test_only_zen_is_stuck_in_a_star_of_five():
     zen = check_of(compose(ZEN, image="elasticsearch:6.8.23"))
     assert "availability" not in violations(zen, "partial-partition")

@@ -26,6 +26,7 @@ def initials(cells):
     return "".join(cell.status[0] for cell in cells)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("scenario", "settings", "expected", "rule"),
     [

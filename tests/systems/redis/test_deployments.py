@@ -47,7 +47,7 @@ def test_bystanders_are_no_cluster(tmp_path, files):
     assert checks_in(tmp_path, files) == []
 
 
-@pytest.mark.ci
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("master", "expected"),
     [

@@ -140,6 +140,7 @@ DEPLOYMENTS = {
 }
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("expected", "files"), [(text, files) for text, all in DEPLOYMENTS.items() for files in all]
 )

@@ -26,6 +26,7 @@ def test_the_size_counts_replicas(tmp_path):
     assert sizes(tmp_path / "b", {"redis.conf": "cluster-enabled yes"}) == ["6 or more"]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("files", "masters"),
     [

@@ -20,6 +20,7 @@ def cell(prepared, row, question):
     return one.status, one.finding and one.finding.rule
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("lines", "row", "question", "expected"),
     [
@@ -58,6 +59,7 @@ def test_availability_with_sentinel(tmp_path, given, row, expected):
     assert cell(sentinel(tmp_path, **given), row, "availability") == expected
 
 
+@pytest.mark.release
 def test_quorum_1_gets_one_warning_with_a_trace(tmp_path):
     findings = judged(sentinel(tmp_path, quorum=1, replicas=1)).findings
     (warning,) = (f for f in findings if f.diagnostic.rule == "redis/sentinel-low-quorum")
@@ -80,6 +82,7 @@ def test_an_orderly_stop_saves_the_writes_that_a_crash_loses(model, master):
     assert verdict(model, name, requests=1, crashes=master, restarts=1) == "violated"
 
 
+@pytest.mark.release
 def test_no_replica_syncs_from_a_master_that_restarts_as_an_empty_replica():
     model = RedisSentinel(
         replicas=1,

@@ -64,6 +64,7 @@ def test_a_kept_file_or_a_question_to_the_sentinels_is_evidence(tmp_path, change
     assert doubts(tmp_path, project(**changes)) == ""
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("changes", "cause"),
     [

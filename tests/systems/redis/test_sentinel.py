@@ -101,6 +101,7 @@ def test_errors(tmp_path, name):
     assert errors(sentinel(tmp_path, **lines)) == set(rules.split())
 
 
+@pytest.mark.release
 def test_an_acl_without_the_hello_channel_is_undetermined(tmp_path):
     prepared = sentinel(tmp_path, both=ACL.replace(" &*", ""), sentinels=AUTH)
     assert judged(prepared).exit_code == 20
