@@ -26,7 +26,7 @@ if __name__ == "__main__":
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("method", ["fork", pytest.param("forkserver", marks=pytest.mark.release)])
+@pytest.mark.parametrize("method", ["fork", "forkserver"])
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL, signal.SIGINT])
 def test_workers_exit_with_their_parent(number, method, tmp_path):
     (tmp_path / "parent.py").write_text(PARENT)

@@ -97,7 +97,7 @@ def first_is_fast(*values):
 @pytest.mark.parametrize("source", [True, pytest.param(False, marks=pytest.mark.soak)])
 @pytest.mark.parametrize(
     "expression",
-    first_is_fast(
+    [
         "cached(frozenset(peers))",
         "max(peers, key=lambda p: 0)", "sorted(peers, key=len)[0]", "next(iter(peers))", "peers.pop()",
         "first(peers)", "[*peers][-1]", "list({p: 0 for p in peers})[0]", "next(p for p in peers)",
@@ -108,7 +108,7 @@ def first_is_fast(*values):
         "collections.ChainMap(dict({(1, p) for p in peers}))[1]",
         "Id('n', int(str(peers)[2]))", "__import__('operator').call(list, peers)[0]",
         "Id('n', hash('text') % 2 + 1)",
-    ),
+    ],
 )  # fmt: skip
 def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
     with pytest.raises(ModelError, match=DEPENDS):
@@ -118,9 +118,7 @@ def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
 @pytest.mark.release
 @pytest.mark.parametrize(
     "expression",
-    first_is_fast(
-        "max(peers, key=lambda p: (0, p))", "sorted([p for p in peers])[1]", "[s.id].pop()"
-    ),
+    ["max(peers, key=lambda p: (0, p))", "sorted([p for p in peers])[1]", "[s.id].pop()"],
 )
 @pytest.mark.parametrize("source", [True, False])
 def test_iterating_over_a_set_is_fine_otherwise(choosing, expression, source, capsys):

@@ -44,7 +44,6 @@ def replay(command, release, run, file, output):
     assert result["written"] == [output]
 
 
-@pytest.mark.release
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 @pytest.mark.parametrize(("release", "run"), RUNS)
 def test_a_stored_run_has_the_same_steps_and_recovery_phase(release, run, suffix, project, command):

@@ -27,7 +27,6 @@ COMMANDS = [
 ]
 
 
-@pytest.mark.release
 @pytest.mark.parametrize(("release", "old"), COMMANDS)
 def test_command(release, old, project, command, monkeypatch):
     if any(project.glob("*.dist-info")):

@@ -323,8 +323,8 @@ def late_accept():
     [
         ("page", 1280),
         ("explorer", 390),
-        pytest.param("page", 390, marks=pytest.mark.release),
-        pytest.param("explorer", 1280, marks=pytest.mark.release),
+        ("page", 390),
+        ("explorer", 1280),
     ],
 )
 def test_a_wide_run_opens_readable_and_keeps_its_names_and_numbers(

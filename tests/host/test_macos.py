@@ -11,8 +11,6 @@ from splitbrain.table.native.translation import translate
 
 #: The functions of the C library that LLVM may call.
 SYSTEM = {"_bzero", "_memcpy", "_memmove", "_memset", "_memset_pattern16"}
-#: One with an atomic instruction, and one that calls linked functions.
-SAMPLE = ("worklists.miss_count", "bfs.expand_block")
 
 
 def symbols(code):
@@ -30,10 +28,7 @@ def symbols(code):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize(
-    "name",
-    [pytest.param(name, marks=() if name in SAMPLE else pytest.mark.release) for name in kernels()],
-)
+@pytest.mark.parametrize("name", kernels())
 @pytest.mark.parametrize("draft", [False, True])
 def test_a_kernel_compiles_for_arm64_apple_darwin(name, draft):
     llvm.initialize_all_targets()

@@ -63,8 +63,6 @@ LANGUAGES = {
     },
 }
 DRIVERS = [name for name in LANGUAGES if name != "python"]
-#: These compile their dependencies first, which takes longer than their tests.
-LONG_BUILDS = ("tokio", "java")
 RESTART = "--crashes 1 --restarts 1"
 HUNT = "--search hunt --walks 300 --time-limit 3600 --set terms=1"
 SPLITBRAIN = sys.executable, "-m", "splitbrain"
@@ -145,15 +143,6 @@ def starter(kind, projects, tmp_path_factory):
     return projects[kind]
 
 
-def by_build_time(kinds):
-    """Parametrize a test, and leave the starters with long builds to the release tier."""
-    cases = [
-        pytest.param(kind, marks=pytest.mark.release if kind in LONG_BUILDS else ())
-        for kind in kinds
-    ]
-    return pytest.mark.parametrize("kind", cases)
-
-
 #: These have the same toy.
 each_starter = pytest.mark.parametrize("kind", ["rust", "go", "java"])
 
@@ -166,7 +155,7 @@ def test_a_hunt_finds_the_stale_read_of_the_python_project(starter):
 
 
 @pytest.mark.release
-@by_build_time(DRIVERS)
+@pytest.mark.parametrize("kind", DRIVERS)
 def test_a_hunt_finds_the_planted_bug_and_its_run_fails_until_the_fix(starter, monkeypatch):
     found = starter.check(f"{HUNT} --property election_safety --out run.jsonl")
     assert found["exit_code"] == 12, found
@@ -204,7 +193,7 @@ ECHO_EDITS = {
 
 
 @pytest.mark.release
-@by_build_time(["rust", "tokio", "go", "go-threads"])
+@pytest.mark.parametrize("kind", ["rust", "tokio", "go", "go-threads"])
 def test_random_plans_take_the_same_steps_in_the_harness_and_in_python(kind, starter):
     adapter = starter.folder / "adapter.py"
     parameters = {"terms": 12}

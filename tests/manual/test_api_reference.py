@@ -13,8 +13,6 @@ import pytest
 from tests.support.places import ROOT
 
 PAGE = (ROOT / "docs/authors/api-reference.md").read_text(encoding="utf-8")
-#: The marks of the examples that take long.
-MARKS = {"prove": pytest.mark.release}
 #: The methods in these packages have a typed signature and a sentence, but no list of parameters.
 BRIEF_PACKAGES = ("splitbrain.models.", "splitbrain.reproduce.")
 
@@ -23,7 +21,7 @@ def examples():
     for entry in PAGE.split("\n### ")[1:]:
         title = entry.partition("\n")[0]
         for code in re.findall(r"(?s)\*\*Example\*\*\n\n```python\n(.*?)```", entry):
-            yield pytest.param(code, id=title, marks=MARKS.get(title, ()))
+            yield pytest.param(code, id=title)
 
 
 @pytest.fixture(scope="module")

@@ -41,7 +41,6 @@ def test_groups(model, expected):
     assert groups == expected.split()
 
 
-@pytest.mark.release
 @pytest.mark.parametrize(
     ("model", "faults"),
     [

@@ -96,7 +96,6 @@ EDITS = {
 LARGE = ("raft-election", "raft", "kraft", "two-phase-commit")
 
 
-@pytest.mark.release
 @pytest.mark.parametrize(
     ("base", "name"),
     [

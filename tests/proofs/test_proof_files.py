@@ -33,7 +33,6 @@ def model_of(case):
     )
 
 
-@pytest.mark.release
 @pytest.mark.parametrize(
     "name",
     [pytest.param(name, marks=() if name in QUICK else pytest.mark.release) for name in CASES],

@@ -112,7 +112,7 @@ def test_verdicts_and_states_are_those_of_tlc(name, engine):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("engine", [pytest.param("reference", marks=pytest.mark.release), "table"])
+@pytest.mark.parametrize("engine", ["reference", "table"])
 def test_a_state_constraint_leaves_undetermined_a_property_that_tlc_accepts(engine):
     """AsyncTerminationDetection. TLC ignores the states outside the constraint, and reports "holds"."""
     report = checked(AsyncTermination(4), [termination_is_announced], engine)

@@ -88,7 +88,7 @@ def suitable_cases(kind):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", [25, pytest.param(120, marks=pytest.mark.release)])
+@pytest.mark.parametrize("models", [25, 120])
 @pytest.mark.parametrize(
     "kind",
     [RandomModel, OrdinaryModel, with_abrupt_crashes(RandomModel), with_assumption(RandomModel)],

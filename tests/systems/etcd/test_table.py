@@ -26,7 +26,6 @@ def initials(cells):
     return "".join(cell.status[0] for cell in cells)
 
 
-@pytest.mark.release
 @pytest.mark.parametrize(
     ("scenario", "settings", "expected", "rule"),
     [
