@@ -9,11 +9,10 @@ from types import ModuleType
 import pytest
 from attrs import evolve
 
-from splitbrain import Id, Outcome, check, ids, invariant
+from splitbrain import Id, Outcome, check, invariant
 from splitbrain.checks.confirmation import confirm
 from splitbrain.checks.confirmation.set_order import hash_seeds
 from splitbrain.checks.confirmation.set_order.loop_free import loop_free
-from splitbrain.checks.confirmation.set_order.orders import ORDER_COUNT, Order
 from splitbrain.errors import ModelError
 from splitbrain.loading.transfer import pickled, unpickled
 from tests.support.counting import engines, variant
@@ -215,16 +214,6 @@ def test_sets_made_elsewhere_need_the_seeds(choosing, no_processes, constants, e
 def test_a_function_that_can_iterate_is_not_loop_free(body, other):
     assert "tick" in loop_free([b"def tick(self, s): return Outcome(evolve(s, n=len(s.votes)))"])
     assert "tick" not in (loop_free([f"def tick(self, s): {body}\n{other}".encode()]) or ())
-
-
-@pytest.mark.parametrize(
-    "members",
-    [ids("n", size) for size in range(2, 7)]
-    + [range(start, start + size) for start in (0, 1) for size in range(2, 6)],
-    ids=str,
-)
-def test_each_member_comes_first_in_some_order(members):
-    assert {Order(number)([*members])[0] for number in range(ORDER_COUNT)} == {*members}
 
 
 @pytest.mark.release

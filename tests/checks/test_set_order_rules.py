@@ -5,9 +5,10 @@ from types import ModuleType, SimpleNamespace
 
 import pytest
 
-from splitbrain import check
+from splitbrain import check, ids
 from splitbrain.checks.confirmation import confirm
 from splitbrain.checks.confirmation.set_order import calls, hash_seeds
+from splitbrain.checks.confirmation.set_order.orders import ORDER_COUNT, Order
 from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.errors import ModelError
 from splitbrain.semantics.stop_reason import StopReason
@@ -179,3 +180,16 @@ def test_a_result_that_differs_once_gets_no_second_chance(check_picking):
     # Each of the first calls is made twice, so the seventh and eighth are the first repetition.
     with pytest.raises(ModelError, match="pick depends on"):
         check_picking("type(s) is Node and next(CALLS) in (7, 8)", "CALLS = itertools.count(1)")
+
+
+@pytest.mark.parametrize("size", range(2, 7))
+@pytest.mark.parametrize(
+    "values",
+    [ids("n", 6), range(6), range(10, 70, 10), "abcdef", [frozenset({n}) for n in ids("n", 6)]],
+    ids=["ids", "integers", "tens", "letters", "sets"],
+)
+def test_each_member_comes_first_in_some_order(values, size):
+    members = [*values[:size]]
+    orders = [Order(number)(members) for number in range(ORDER_COUNT)]
+    assert {order[0] for order in orders} == {*members}
+    assert all(len(order) == size and {*order} == {*members} for order in orders)
