@@ -152,6 +152,6 @@ def test_stateright_finds_the_late_accept_but_only_with_three_proposals():
 
 @pytest.mark.release
 @pytest.mark.skipif(not shutil.which("cargo"), reason="cargo is not installed")
-@pytest.mark.parametrize("mode", ["check", "debug"])
+@pytest.mark.parametrize("mode", ["check", pytest.param("debug", marks=pytest.mark.soak)])
 def test_a_search_after_the_edit_finds_the_late_accept(mode):
     assert attempt(MADE_SIMPLE, EDIT_MODES[mode], 0, AMPLE).steps >= 20

@@ -186,7 +186,12 @@ def features_of(name):
 
 @pytest.mark.release
 @pytest.mark.parametrize(
-    ("name", "first"), [(name, first) for name in MODELS for first in features_of(name)[:-1]]
+    ("name", "first"),
+    [
+        pytest.param(name, first, marks=pytest.mark.soak if name == "two-phase-commit" else ())
+        for name in MODELS
+        for first in features_of(name)[:-1]
+    ],
 )
 def test_each_pair_gives_the_recorded_result(command, tmp_path, monkeypatch, name, first):
     monkeypatch.setattr(long_search, "find_spec", lambda name: True)

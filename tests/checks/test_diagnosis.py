@@ -403,7 +403,7 @@ def test_an_incomplete_search_names_nothing():
     "name",
     marked(
         [model.name for model in installed()],
-        release=["bully", "elasticsearch", "eureka-cluster", "mongodb", "paxos", "redis-cluster"],
+        release=["bully", "elasticsearch", "etcd", "mongodb", "paxos", "raft"],
     ),
 )
 def test_shipped_models_get_no_remark(name):

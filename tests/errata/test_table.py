@@ -8,6 +8,7 @@ from attrs import frozen
 
 from splitbrain.loading.registry import find_all
 from tests.support.places import ROOT
+from tests.tiers.markers import marked
 
 FOLDER = ROOT / "examples/errata"
 #: The faulty versions whose commands take a few seconds. Most others run in the release tier.
@@ -153,7 +154,7 @@ def test_the_command_finds_the_error(check, error):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("scope", scope_cases())
+@pytest.mark.parametrize("scope", marked(scope_cases(), soak=["Craq"]))
 def test_the_repair_holds_in_its_scope(check, scope):
     assert_holds(check(scope.repair, scope.options))
 

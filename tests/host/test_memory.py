@@ -1,5 +1,6 @@
 """The memory that this process uses, and that it may still obtain."""
 
+import mmap
 import os
 import subprocess
 import sys
@@ -15,10 +16,11 @@ from splitbrain.host.memory import available, group_room, peak, resident
 MEGABYTE = 1 << 20
 
 
-@pytest.mark.release
 def test_resident_memory_follows_an_allocation() -> None:
+    # `malloc` could reuse resident memory that an earlier test has freed.
+    block = np.frombuffer(mmap.mmap(-1, 64 * MEGABYTE), dtype=np.int8)
     before = resident()
-    block = np.ones(64 * MEGABYTE, dtype=np.int8)
+    block.fill(1)
     assert 60 * MEGABYTE < resident() - before < 80 * MEGABYTE
     assert peak() > before + len(block) - 4 * MEGABYTE
 

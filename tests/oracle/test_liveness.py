@@ -141,7 +141,7 @@ def test_a_seeded_share():
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("batch", marked(range(1, 301), ci=[1], release=range(2, 11)))
+@pytest.mark.parametrize("batch", marked(range(1, 301), ci=[1], release=range(2, 6)))
 def test_batches_of_random_models(batch, run_seed):
     assert_agreement(run_seed + batch * 2_000, 10)
 
@@ -151,19 +151,19 @@ def test_the_oracle_imports_nothing_from_the_checker():
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
+@pytest.mark.parametrize("models", iterations(3, release=8, soak=150))
 def test_restricted_healing(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(FairModel))
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
+@pytest.mark.parametrize("models", iterations(3, release=8, soak=150))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_lossy_links(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_lossy_links(FairModel))
 
 
-@pytest.mark.parametrize("models", iterations(3, release=40, soak=400))
+@pytest.mark.parametrize("models", iterations(3, release=20, soak=400))
 def test_a_hunt_refutes_only_what_the_oracle_refutes(models):
     seed = hunt_seed(0, restarts_first=True)
     request = SearchRequest("hunt", seed=seed, until="decided", limits=Limits(walks=1, work=5_000))
@@ -181,14 +181,14 @@ def test_a_hunt_refutes_only_what_the_oracle_refutes(models):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
+@pytest.mark.parametrize("models", iterations(3, release=8, soak=150))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_abrupt_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_abrupt_crashes(FairModel))
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(6, release=30, soak=300))
+@pytest.mark.parametrize("models", iterations(6, release=15, soak=300))
 def test_random_assumptions(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_assumption(FairModel))
 

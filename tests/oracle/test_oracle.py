@@ -93,7 +93,7 @@ def test_a_seeded_share(models):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(10, release=40, soak=400))
+@pytest.mark.parametrize("models", iterations(10, release=20, soak=400))
 def test_ordinary_python(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, OrdinaryModel)
 
@@ -112,13 +112,13 @@ def test_rollouts_and_one_way_cuts(models, run_seed):
 
 @pytest.mark.ci
 @pytest.mark.parametrize("kind", [RandomModel, OperatedModel])
-@pytest.mark.parametrize("models", iterations(3, release=10, soak=100))
+@pytest.mark.parametrize("models", iterations(3, soak=100))
 def test_restricted_healing(models, kind, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(kind))
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(3, release=20, soak=200))
+@pytest.mark.parametrize("models", iterations(3, release=8, soak=200))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 @LOSSES
 def test_losses_in_outages(with_losses, models, run_seed):
@@ -148,14 +148,14 @@ def recording(kind):
 
 @pytest.mark.release
 @pytest.mark.parametrize("kind", [RandomModel, OperatedModel])
-@pytest.mark.parametrize("models", iterations(6, release=12, soak=100))
+@pytest.mark.parametrize("models", iterations(6, soak=100))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_lossy_links_reach_the_states_of_the_oracle(kind, models):
     assert_same_states(with_lossy_links(kind), models)
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(6, release=12, soak=100))
+@pytest.mark.parametrize("models", iterations(6, soak=100))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_abrupt_crashes_reach_the_states_of_the_oracle(models):
     assert_same_states(with_abrupt_crashes(RandomModel), models)
@@ -175,7 +175,7 @@ def test_abrupt_crashes_beside_rollouts_and_one_way_cuts(models):
     [RandomModel, OperatedModel, with_lossy_links(RandomModel), with_abrupt_crashes(RandomModel)],
     ids=["random", "operated", "lossy", "abrupt"],
 )
-@pytest.mark.parametrize("models", iterations(5, release=15, soak=300))
+@pytest.mark.parametrize("models", iterations(5, release=8, soak=300))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_random_assumptions(kind, models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_assumption(kind))
@@ -183,7 +183,7 @@ def test_random_assumptions(kind, models, run_seed):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(6, release=20, soak=200))
+@pytest.mark.parametrize("models", iterations(6, soak=200))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_last_copies_before_a_restart_reach_the_states_of_the_oracle(models):
     def make(seed):
@@ -259,7 +259,7 @@ def identity_is_allowed(monkeypatch):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(len(STYLES), release=70, soak=700))
+@pytest.mark.parametrize("models", iterations(len(STYLES), release=35, soak=700))
 @pytest.mark.usefixtures("identity_is_allowed")
 def test_plain_properties(models):
     assert_agreement(0, models, PlainModel)

@@ -106,7 +106,7 @@ def test_a_seeded_share():
     assert_agreement(0, 10)
 
 
-@pytest.mark.parametrize("models", iterations(2, release=20, soak=300))
+@pytest.mark.parametrize("models", iterations(2, release=8, soak=300))
 def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
     monkeypatch.setattr("splitbrain.search.deferred.explorer.STATES_BEFORE_SURVEY", 0)
     assert_agreement(12, models)
@@ -123,7 +123,7 @@ def test_a_tabulated_step_that_no_state_has_decides_nothing():
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("batch", marked(range(1, 501), ci=[1], release=range(2, 11)))
+@pytest.mark.parametrize("batch", marked(range(1, 501), ci=[1], release=range(2, 6)))
 def test_batches_of_random_models(batch, run_seed):
     assert_agreement(run_seed + batch * 2_000, 10)
 
@@ -133,7 +133,7 @@ def verdicts_of(plan):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(3, release=20, soak=300))
+@pytest.mark.parametrize("models", iterations(3, release=8, soak=300))
 def test_a_change_to_reductions_keeps_the_verdicts(monkeypatch, models):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] >= 8)
     for case, _ in islice(small(0), models):
@@ -191,13 +191,13 @@ def test_a_refuted_pass_traces_back_a_state_that_cannot_recover():
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(3, release=10, soak=150))
+@pytest.mark.parametrize("models", iterations(3, soak=150))
 def test_restricted_healing(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_healing(QuorumModel))
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(4, release=10, soak=150))
+@pytest.mark.parametrize("models", iterations(4, soak=150))
 def test_reduced_searches_without_declarations(models, monkeypatch):
     solved = [*islice(small(0), models)]
     monkeypatch.setattr("splitbrain.spec.properties.declared_fields", lambda fields: None)
@@ -206,13 +206,13 @@ def test_reduced_searches_without_declarations(models, monkeypatch):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
+@pytest.mark.parametrize("models", iterations(3, release=8, soak=150))
 def test_lossy_links(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_lossy_links(QuorumModel))
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(3, release=15, soak=150))
+@pytest.mark.parametrize("models", iterations(3, release=8, soak=150))
 def test_abrupt_crashes(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, with_abrupt_crashes(QuorumModel))
 
@@ -241,7 +241,7 @@ def assuming(seed):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("models", iterations(4, release=20, soak=200))
+@pytest.mark.parametrize("models", iterations(4, release=8, soak=200))
 def test_assumptions(models, run_seed):
     assert_agreement(run_seed + models * 1_000, models, assuming)
 
@@ -262,7 +262,7 @@ def on(network, **scope):
 
 @pytest.mark.release
 @pytest.mark.usefixtures("eagerly")
-@pytest.mark.parametrize("models", iterations(2, release=40, soak=500))
+@pytest.mark.parametrize("models", iterations(2, release=12, soak=500))
 @pytest.mark.parametrize(
     ("kind", "reduction"),
     [
@@ -312,7 +312,7 @@ def test_a_reduced_search_resumes_from_any_checkpoint(kind, spills, models, tmp_
 
 @pytest.mark.release
 @pytest.mark.usefixtures("eagerly")
-@pytest.mark.parametrize("models", iterations(2, release=20, soak=1000))
+@pytest.mark.parametrize("models", iterations(2, release=8, soak=1000))
 @pytest.mark.parametrize("network", ["bag", "fifo"])
 def test_no_pass_covers_the_length_of_a_counterexample(network, models, monkeypatch):
     claims = []

@@ -68,7 +68,7 @@ def only_the_first(plan, report, search):
 
 @pytest.mark.release
 @pytest.mark.parametrize("kind", [RandomModel, QuorumModel])
-@pytest.mark.parametrize("models", iterations(10, release=100, soak=1_000))
+@pytest.mark.parametrize("models", iterations(10, release=30, soak=1_000))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
 def test_an_omitted_search_has_no_further_quiescent_state(kind, models, run_seed):
     results = [*islice(comparisons(kind, run_seed + 1_000 * models), models)]

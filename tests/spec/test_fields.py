@@ -260,9 +260,7 @@ def test_some_generated_invariants():
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize(
-    "kind", marked(KINDS, release=["invariant", "at_rest", "eventually", "leads_to"])
-)
+@pytest.mark.parametrize("kind", marked(KINDS, release=["invariant", "eventually"]))
 def test_many_generated_properties(kind):
     assert len(assert_same_verdicts(kind, range(3, 200))) > 1
 

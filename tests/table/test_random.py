@@ -96,7 +96,7 @@ def compare_all_options(
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("many", iterations(20, release=150, soak=2_000))
+@pytest.mark.parametrize("many", iterations(20, release=60, soak=2_000))
 def test_all_options_at_once(many):
     drawn_from(
         many,

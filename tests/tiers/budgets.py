@@ -1,8 +1,8 @@
 """The time that each family of tests may take, and the report of its use.
 
-The seconds of the README's tier are those of a 2 GHz Xeon, and the others those of an AMD EPYC that is
-about twice as fast. A budget is never a test, because machines differ. If your change takes a family
-over its budget, run fewer cases of some test in that tier. Raise a budget only by lowering another.
+The seconds are those of an idle AMD EPYC with two cores. A budget is never a test, because machines
+differ. If your change takes a family over its budget, move a case to a later tier. Raise a budget only
+by lowering another.
 """
 
 from collections import Counter
@@ -13,7 +13,7 @@ from attrs import frozen
 from tests.tiers.markers import Tier
 
 #: What the budgets of a tier may add up to. The rest of its time goes to the other steps.
-TIER_SECONDS = {Tier.README: 175, Tier.CI: 905, Tier.RELEASE: 7_900}
+TIER_SECONDS = {Tier.README: 57, Tier.CI: 815, Tier.RELEASE: 9_150}
 
 
 @frozen
@@ -26,22 +26,22 @@ class Family:
 
 
 FAMILIES = (
-    Family("real servers", (1, 10, 3300), "reproduce/"),
-    Family("catalogue rows", (4, 10, 550), "catalogue/"),
-    Family("released files", (0, 45, 350), "compatibility/"),
-    Family("catalogue sweeps", (2, 10, 170), "*::*catalogue"),
-    Family("fault injection", (0, 15, 80), "test_fault_injection"),
-    Family("random models", (5, 70, 200), "oracle/ table/test_random"),
-    Family("published counts", (0, 40, 300), "errata/ published/"),
-    Family("engines", (11, 90, 300), "search/ table/"),
-    Family("semantics and models", (18, 30, 150), "spec/ semantics/ properties/ models/"),
-    Family("checks and commands", (57, 135, 230), "checks/ cli/ deep/ loading/ runs/"),
-    Family("deployments", (42, 170, 750), "audit/ configuration/ failures/ systems/"),
-    Family("real code", (3, 65, 700), "implementation/"),
-    Family("locks", (15, 65, 300), "locks/"),
-    Family("proofs", (13, 55, 130), "proofs/"),
-    Family("manual", (2, 30, 290), "manual/ test_guide test_readme"),
-    Family("other", (1, 65, 100), "*"),
+    Family("real servers", (1, 8, 3000), "reproduce/"),
+    Family("catalogue rows", (1, 10, 550), "catalogue/"),
+    Family("released files", (0, 35, 280), "compatibility/"),
+    Family("catalogue sweeps", (0, 8, 190), "*::*catalogue"),
+    Family("fault injection", (0, 4, 60), "test_fault_injection"),
+    Family("random models", (1, 30, 300), "oracle/ table/test_random"),
+    Family("published counts", (0, 10, 600), "errata/ published/"),
+    Family("engines", (5, 75, 440), "search/ table/"),
+    Family("semantics and models", (7, 45, 220), "spec/ semantics/ properties/ models/"),
+    Family("checks and commands", (10, 255, 560), "checks/ cli/ deep/ loading/ runs/"),
+    Family("deployments", (23, 170, 1100), "audit/ configuration/ failures/ systems/"),
+    Family("real code", (1, 20, 850), "implementation/"),
+    Family("locks", (4, 40, 290), "locks/"),
+    Family("proofs", (2, 50, 230), "proofs/"),
+    Family("manual", (1, 10, 230), "manual/ test_guide test_readme"),
+    Family("other", (1, 45, 250), "*"),
 )
 
 
