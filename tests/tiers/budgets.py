@@ -1,19 +1,21 @@
 """The time that each family of tests may take, and the report of its use.
 
-The seconds are those of an idle AMD EPYC with two cores. A budget is never a test, because machines
-differ. If your change takes a family over its budget, move a case to a later tier. Raise a budget only
-by lowering another.
+The seconds are CPU seconds of an AMD EPYC, including those of child processes that have ended. A budget
+is never a test, because machines differ. If your change takes a family over its budget, move a case to
+a later tier. Raise a budget only by lowering another.
 """
 
+import os
 from collections import Counter
 from fnmatch import fnmatch
 
+import pytest
 from attrs import frozen
 
 from tests.tiers.markers import Tier
 
 #: What the budgets of a tier may add up to. The rest of its time goes to the other steps.
-TIER_SECONDS = {Tier.README: 57, Tier.CI: 815, Tier.RELEASE: 9_150}
+TIER_SECONDS = {Tier.README: 57, Tier.CI: 815, Tier.RELEASE: 7_450}
 
 
 @frozen
@@ -26,7 +28,7 @@ class Family:
 
 
 FAMILIES = (
-    Family("real servers", (1, 8, 3000), "reproduce/"),
+    Family("real servers", (1, 8, 1300), "reproduce/"),
     Family("catalogue rows", (1, 10, 550), "catalogue/"),
     Family("released files", (0, 35, 280), "compatibility/"),
     Family("catalogue sweeps", (0, 8, 190), "*::*catalogue"),
@@ -54,19 +56,38 @@ def family_of(function):
     )
 
 
+def cpu_seconds():
+    times = os.times()
+    return times.user + times.system + times.children_user + times.children_system
+
+
 class BudgetReport:
     """Prints each family's seconds beside its budget for the tiers that ran."""
 
     def __init__(self, tiers):
         self.tiers = tiers
         self.seconds = Counter()
+        self.counted_seconds = 0
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self):
+        self.counted_seconds = cpu_seconds()
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(self):
+        """A worker measures each phase of its cases, and sends the time with the report."""
+        report = yield
+        report.cpu_seconds = cpu_seconds() - self.counted_seconds
+        self.counted_seconds += report.cpu_seconds
+        return report
 
     def pytest_runtest_logreport(self, report):
-        self.seconds[report.nodeid.partition("[")[0]] += report.duration
+        # The report of a worker that has died has no time.
+        self.seconds[report.nodeid.partition("[")[0]] += getattr(report, "cpu_seconds", 0)
 
     def pytest_terminal_summary(self, terminalreporter):
         if self.seconds:
-            terminalreporter.section("seconds of each family")
+            terminalreporter.section("CPU seconds of each family")
             for line in self.lines():
                 terminalreporter.line(line)
 

@@ -168,6 +168,18 @@ def test_an_endless_test_fails(suite):
     assert "Timeout" in result.stderr
 
 
+@pytest.mark.release
+def test_the_report_counts_the_cpu_time_of_a_worker_and_not_its_waiting(suite):
+    source = """
+import time
+def test_works_and_waits():
+    end = time.process_time() + 1
+    while time.process_time() < end: pass
+    time.sleep(2)
+"""
+    assert re.search(r"(?m)^other +1 of", suite(source, "-n", "1").stdout)
+
+
 def test_the_report_names_the_longest_test_of_a_family_over_its_budget():
     budget = family_of("tests/locks/test_a.py::test_long").budgets[Tier.CI]
     report = BudgetReport([Tier.CI])
