@@ -193,3 +193,8 @@ def test_each_member_comes_first_in_some_order(values, size):
     orders = [Order(number)(members) for number in range(ORDER_COUNT)]
     assert {order[0] for order in orders} == {*members}
     assert all(len(order) == size and {*order} == {*members} for order in orders)
+
+
+def test_the_orders_are_not_only_rotations():
+    """A rotation never puts the first and the third of four members side by side."""
+    assert {"a", "c"} in [{*Order(number)([*"abcd"])[:2]} for number in range(ORDER_COUNT)]

@@ -8,24 +8,22 @@ from zlib import crc32
 from splitbrain.errors import ModelError
 from splitbrain.spec.values import SET_ORDER, Reordered, order_key
 
-#: Each salt gives an order and its reverse, so any two members occur in both orders.
-SALTS = (0, 7, 11)
-ORDER_COUNT = 2 * len(SALTS)
+#: A salt that shuffles the members (0 keeps them ascending), and the places by which they then rotate.
+#: Each pair gives an order and its reverse, so any two members occur in both orders. The rotations put
+#: each of up to six members first in some order, whatever its value.
+ARRANGEMENTS = ((0, 0), (7, 0), (11, 0), (0, 2), (0, 4))
+ORDER_COUNT = 2 * len(ARRANGEMENTS)
 
 
 class Order:
     """One of the orders.
-
-    The ranks of the members decide which are first and last, so each of up to six members comes first
-    in some order. The salt shuffles the others. Order 0 is ascending.
 
     Attributes:
         uses: How often it has been applied to two or more members.
     """
 
     def __init__(self, number: int) -> None:
-        self._salt = SALTS[number // 2]
-        self._first_rank = 2 * (number // 2)
+        self._salt, self._rotation = ARRANGEMENTS[number // 2]
         self._reverse = bool(number % 2)
         self.uses = 0
 
@@ -34,23 +32,17 @@ class Order:
         if len(members) < 2 or sys._getframe(2).f_globals.get("__name__") == Reordered.__module__:
             return members
         self.uses += 1
-        ranked = sorted(members, key=_key)
-        start = self._first_rank % len(ranked)
-        first, *middle, last = ranked[start:] + ranked[:start]
-        if self._salt:
-            middle.sort(key=self._salted_key)
-        ordered = [first, *middle, last]
+        ordered = sorted(members, key=self._key)
+        start = self._rotation % len(ordered)
+        ordered = ordered[start:] + ordered[:start]
         return ordered[::-1] if self._reverse else ordered
 
-    def _salted_key(self, member: Any) -> int:
-        return crc32(ascii(_key(member)).encode()) * self._salt % 65_521
-
-
-def _key(member: Any) -> Any:
-    try:
-        return order_key(member)
-    except ModelError:
-        return (-1, repr(member))
+    def _key(self, member: Any) -> Any:
+        try:
+            key = order_key(member)
+        except ModelError:
+            key = (-1, repr(member))
+        return (crc32(ascii(key).encode()) * self._salt % 65_521, key) if self._salt else key
 
 
 class _ReorderedSet(set[Any]):
