@@ -66,7 +66,6 @@ def test_a_search_does_not_grow_if_a_loss_cannot_matter(network):
     assert "--links" not in conditions(plain)
 
 
-@pytest.mark.ci
 @ENGINES
 def test_a_channel_has_a_gap_unless_a_detector_closes_it(engine):
     assert lossy(Stream, "no_gap", engine=engine, network="fifo", **CUT).verdict == "violated"
