@@ -43,20 +43,6 @@ KEEPS_SERVERS = re.compile(
     r"|the members are stored|an existing index keeps|need no restart|must be added|add-node"
 )
 NO_ORDER = ("not on its own. There is no safe order", "the order of the remedies was not checked")
-#: CI's sample. These share their searches, or need few.
-CHEAP = (
-    "etcd without volumes",
-    "mongodb/contract/split-brain",
-    "incidents/redis-split-brain.txt",
-    "flag in command without volume",
-    "flag in mounted file without volume",
-)
-
-
-def sampled(names):
-    return [
-        pytest.param(name, marks=() if name in CHEAP else pytest.mark.release) for name in names
-    ]
 
 
 def reports_of(fixture, folder):
@@ -131,7 +117,7 @@ def assert_sound(report):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("name", sampled(FIXTURES))
+@pytest.mark.parametrize("name", FIXTURES)
 def test_the_advice_for_a_fixture_has_a_safe_order(name, tmp_path):
     for report in reports_of(FIXTURES[name], tmp_path):
         assert_sound(report)
@@ -169,7 +155,7 @@ SEQUENCES = {
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("name", sampled(COMBINED))
+@pytest.mark.parametrize("name", COMBINED)
 def test_combined_faults_get_their_sequence(name, tmp_path):
     (report,) = reports_of(COMBINED[name], tmp_path)
     assert ", ".join(map(" + ".join, sequence(report))) == SEQUENCES[name]
