@@ -49,8 +49,6 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
         raise
     if not _can_go_on(report):
         discard_interim_checkpoint(plan)
-    # Real code may have shown the classes of its views only now.
-    plan.subject.check_declarations(plan.properties)
     return report
 
 

@@ -118,7 +118,7 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
         confirmed.symmetry_checked,
         limits if exploration.complete else (),
         (SearchSummary.of(search, exploration, found.passes, confirmed.rests_on_catalogue),),
-        notes=tuple(dict.fromkeys((*notes, *confirmed.notes))),
+        notes=tuple(dict.fromkeys(notes)),
         kind=kind,
     )
 

@@ -1,7 +1,5 @@
 """The reasons why a search that found no violation has still shown nothing."""
 
-from itertools import chain
-
 from splitbrain.checks.plan import Plan
 from splitbrain.search.api import Exploration
 from splitbrain.search.monitor import Monitor
@@ -39,16 +37,9 @@ def is_idle(plan: Plan, system: System, exploration: Exploration) -> bool:
 
 
 def why_infallible(system: System, prop: Property) -> str:
-    """Names a condition of the property that cannot be false; "" if none is found."""
-    if prop.is_shipped:
-        return _NO_TERM if prop.name in _NEED_TERMS and _lacks_terms(system) else ""
-    # Imported late, because shipped models need no parser.
-    from splitbrain.loading.id_comparisons import missed_ids
-    from splitbrain.loading.lost_explanations import lost_explanations
-
-    for finding in chain(lost_explanations(type(system.protocol), prop), missed_ids(system, prop)):
-        return f"{finding.file}:{finding.line}: {finding.text}"
-    return ""
+    """Why a shipped property cannot fail on the views of this model, or ""."""
+    needs_terms = prop.is_shipped and prop.name in _NEED_TERMS
+    return _NO_TERM if needs_terms and _lacks_terms(system) else ""
 
 
 def _lacks_terms(system: System) -> bool:

@@ -58,6 +58,12 @@ class Runtime(ABC):
         """
 
     @abstractmethod
+    def call_adapter(
+        self, setup: ClusterSetup, id: Id, history: InputHistory, observation: Observation
+    ) -> None:
+        """Run the Python code again that has led from these inputs to this observation."""
+
+    @abstractmethod
     def missing_key_error(self) -> SplitbrainError:
         """The error for the last observation that lacked a needed key."""
 

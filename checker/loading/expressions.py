@@ -9,15 +9,12 @@ import builtins
 import linecache
 import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from enum import Enum
+from enum import Enum, EnumType
 from typing import Any
 
 import attrs
 
 from splitbrain.errors import UsageError, did_you_mean
-from splitbrain.loading.constant_conditions import ConstantConditions, always_true
-from splitbrain.loading.expression_guards import GuardInserter, guard_variables
-from splitbrain.loading.text_comparisons import TextCheck, compared_literals, names_beside_text
 from splitbrain.spec.properties import Property, make_property
 from splitbrain.spec.protocol import Protocol
 
@@ -38,22 +35,24 @@ def invariants_of(expressions: Sequence[str], model: type[Protocol]) -> tuple[Pr
 
 def invariant_of(expression: str, name: str, model: type[Protocol]) -> Property:
     """The invariant with this name. Raises UsageError if the text is no expression."""
-    enums = _enums(model)
-    source = function_source(expression, name)
     file = f"<{name}>"
-    # Errors and guards read the source of a function from this cache.
-    linecache.cache[file] = len(source), None, [source], file
-    tree = ast.parse(source)
-    check = TextCheck(compared_literals(tree), names_beside_text(_classes(model).values()))
-    guarded = ast.fix_missing_locations(GuardInserter(enums).visit(tree))
-    namespace: dict[str, Any] = {**enums, **guard_variables(check), "__name__": file}
-    exec(compile(guarded, file, "exec"), namespace)
+    namespace: dict[str, Any] = {**_enums(model), "__name__": file}
+    exec(compile(_definition(expression, name), file, "exec"), namespace)
     prop = make_property("invariant", namespace[name])
-    return attrs.evolve(prop, sentence=" ".join(expression.splitlines()), expression=expression)
+    prop = attrs.evolve(prop, sentence=" ".join(expression.splitlines()), expression=expression)
+    register_source(prop)
+    return prop
 
 
-def function_source(expression: str, name: str) -> str:
-    """The definition of a function that returns the expression, without any guard."""
+def register_source(prop: Property) -> None:
+    """Let errors and guards find the source of an expression. Other properties have their files."""
+    if prop.expression:
+        name = prop.function.__name__
+        source = _definition(prop.expression, name)
+        linecache.cache[f"<{name}>"] = len(source), None, [source], f"<{name}>"
+
+
+def _definition(expression: str, name: str) -> str:
     return f"def {name}({NODES}): return {ast.unparse(_parsed(expression))}\n"
 
 
@@ -87,7 +86,7 @@ def _is_part(node: ast.expr, parts: Collection[str]) -> bool:
 
 
 def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
-    """Raise UsageError for an unknown name, or for a condition that a constant decides.
+    """Raise UsageError for an unknown name.
 
     Args:
         views: Those of some state.
@@ -110,10 +109,6 @@ def check_names(prop: Property, model: Protocol, views: Sequence[Any]) -> None:
         if not any(hasattr(view, read.attr) for view in views):
             meant = did_you_mean(read.attr, fields)
             raise _error(prop.expression, f"no view has `{read.attr}`{meant}: {listing}")
-    true_paths = set.intersection(*map(always_true, views)) if views else set()
-    conditions = ConstantConditions(NODES, [*_bound_names(tree)], _view_names(tree), true_paths)
-    if problem := next(conditions.problems(tree), ""):
-        raise _error(prop.expression, problem)
 
 
 def check_node_names(properties: Iterable[Property], names: Mapping[str, str]) -> None:
@@ -150,17 +145,12 @@ def _error(expression: str, problem: str) -> UsageError:
 
 def _enums(model: type[Protocol]) -> dict[str, type[Enum]]:
     """The enums that the modules of a model know by name, because an expression cannot import."""
-    return {name: cls for name, cls in _classes(model).items() if issubclass(cls, Enum)}
-
-
-def _classes(model: type[Protocol]) -> dict[str, Any]:
-    """The classes that the modules of a model know by name."""
     modules = [sys.modules.get(cls.__module__) for cls in reversed(model.__mro__)]
     return {
         name: member
         for module in modules
         for name, member in getattr(module, "__dict__", {}).items()
-        if issubclass(type(member), type)
+        if issubclass(type(member), EnumType)
     }
 
 

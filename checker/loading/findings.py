@@ -13,6 +13,9 @@ Rule = Literal[
     "property",
 ]  # fmt: skip
 
+#: A check reports this mistake too.
+DISCARDED_COPY = "returns a changed copy, which is discarded: assign it, as in `s = evolve(s, ...)`"
+
 
 @attrs.frozen
 class LintFinding:

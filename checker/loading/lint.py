@@ -14,7 +14,6 @@ from splitbrain.loading.findings import LintFinding, finding_at, finding_in
 from splitbrain.loading.ignored_settings import setting_findings
 from splitbrain.loading.lint_functions import function_errors
 from splitbrain.loading.lint_values import value_errors
-from splitbrain.loading.lost_explanations import lost_explanations
 from splitbrain.loading.source import names_used, reachable, tree_of, value_of
 from splitbrain.loading.unlisted import unlisted
 from splitbrain.spec.claims.default_properties import default_properties
@@ -40,7 +39,7 @@ def lint(protocol: type[Protocol]) -> tuple[LintFinding, ...]:
         unreceived(protocol, table),
         errors_in(protocol, table),
         _without_role(protocol, table),
-        _ineffective_properties(protocol),
+        _unlisted_properties(protocol),
     )
     return tuple(sorted(dict.fromkeys(found), key=lambda each: (each.file, each.line, each.text)))
 
@@ -318,13 +317,10 @@ def _without_role(protocol: type[Protocol], table: tuple[Handler, ...]) -> Itera
 # -- properties ------------------------------------------------------------------------------
 
 
-def _ineffective_properties(protocol: type[Protocol]) -> Iterator[LintFinding]:
-    """Properties that cannot fail, or that no check would evaluate."""
+def _unlisted_properties(protocol: type[Protocol]) -> Iterator[LintFinding]:
+    """Properties that no check would evaluate."""
     if not isinstance(protocol.properties, tuple | list):
         return
-    for prop in protocol.properties:
-        if isinstance(prop, Property):
-            yield from lost_explanations(protocol, prop)
     for name, prop in unlisted(protocol).items():
         text = f"{name} is never checked: add it to `properties`"
         function = inspect.unwrap(prop.function)

@@ -9,8 +9,8 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import is_engine
-from splitbrain.loading.findings import LintFinding, finding_at, finding_in
-from splitbrain.loading.source import own_nodes, returned, tree_of, value_of
+from splitbrain.loading.findings import DISCARDED_COPY, LintFinding, finding_at, finding_in
+from splitbrain.loading.source import own_nodes, reachable, returned, tree_of, value_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol, Send, to
 
@@ -18,6 +18,7 @@ _OUTCOME = (
     "return Outcome(state, sends), Outcome(s) to ignore the event, or () if it is not enabled"
 )
 _COPY = "return a copy, made with attrs.evolve or dataclasses.replace"
+_COPIERS = (attrs.evolve, dataclasses.replace)
 #: The methods of mutable collections, and what replaces each.
 _MUTATORS = {
     "add": "{} | {{item}}",
@@ -38,6 +39,7 @@ def function_errors(protocol: type[Protocol], table: Sequence[Handler]) -> Itera
             yield from _missing_returns(method, _OUTCOME)
             yield from _wrong_results(protocol, method, tree)
             yield from _mutations(method, tree)
+            yield from _discarded_copies(protocol, method)
             yield from _mixed_sends(protocol, method, tree)
     yield from _missing_returns(protocol.initial, "return the local state")
     listed = protocol.properties if isinstance(protocol.properties, tuple | list) else ()
@@ -94,11 +96,18 @@ def _wrong_results(
     for result in returned(tree):
         for each in getattr(result, "elts", [result]):
             callee = _callee(protocol, method, each)
-            if callee in (attrs.evolve, dataclasses.replace) and each.args:
+            if callee in _COPIERS and each.args:
                 each = each.args[0]
             if ast.unparse(each) in state or callee in (Send, to):
                 text = f"{tree.name} returns no Outcome: write Outcome(state, sends)"
                 yield finding_at(method, result, "return", text)
+
+
+def _discarded_copies(protocol: type[Protocol], method: Any) -> Iterator[LintFinding]:
+    for function, tree in reachable(protocol, method):
+        for node in own_nodes(tree):
+            if isinstance(node, ast.Expr) and _callee(protocol, function, node.value) in _COPIERS:
+                yield finding_at(function, node, "mutation", f"this call {DISCARDED_COPY}")
 
 
 def _mixed_sends(

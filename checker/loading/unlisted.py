@@ -3,10 +3,10 @@
 import ast
 import sys
 from collections.abc import Iterable, Iterator
-from types import ModuleType
+from traceback import walk_stack
+from types import FrameType, ModuleType
 from typing import Any
 
-from splitbrain.loading.local_classes import enclosing_frame
 from splitbrain.loading.source import definition_of, names_in_functions
 from splitbrain.spec.ownership import Ownership, defining_modules, listed_properties
 from splitbrain.spec.properties import Property
@@ -25,7 +25,7 @@ def unlisted(model: type[Protocol], offered: Iterable[Property] = ()) -> dict[st
                 found[f"{cls.__name__}.{name}"] = prop
         found.update(_unused_locals(cls))
 
-    modules = users_modules(classes, listed)
+    modules = _users_modules(classes, listed)
     for module in modules:
         for member in vars(module).values():
             # isinstance would evaluate a lazy object, such as Django's settings.
@@ -41,7 +41,7 @@ def unlisted(model: type[Protocol], offered: Iterable[Property] = ()) -> dict[st
     return found
 
 
-def users_modules(classes: Iterable[type], properties: Iterable[Property]) -> list[ModuleType]:
+def _users_modules(classes: Iterable[type], properties: Iterable[Property]) -> list[ModuleType]:
     """The user's modules that define these classes and properties, wherever they are installed."""
     names = sorted(defining_modules(classes, properties) & sys.modules.keys())
     ownership = Ownership(frozenset(name.partition(".")[0] for name in names))
@@ -50,7 +50,7 @@ def users_modules(classes: Iterable[type], properties: Iterable[Property]) -> li
 
 def _unused_locals(cls: type) -> Iterator[tuple[str, Property]]:
     """The properties that the running function around a class defines, and never mentions again."""
-    frame = enclosing_frame(cls)
+    frame = _enclosing_frame(cls)
     definition = frame and definition_of(cls.__module__, frame.f_code)
     if frame is None or definition is None:
         return
@@ -77,3 +77,13 @@ def _properties_in(namespace: object) -> Iterator[tuple[str, Property]]:
 def _with_preconditions(listed: Iterable[Any]) -> set[Property]:
     properties = {prop for prop in listed if isinstance(prop, Property)}
     return properties | {prop.about for prop in properties if prop.about}
+
+
+def _enclosing_frame(cls: type) -> FrameType | None:
+    """The innermost running call of the function that defines a class, or its running module."""
+    function = cls.__qualname__.rpartition(".<locals>.")[0] or "<module>"
+    for frame, _ in walk_stack(sys._getframe()):
+        is_in_module = frame.f_globals.get("__name__") == cls.__module__
+        if is_in_module and frame.f_code.co_qualname == function:
+            return frame
+    return None

@@ -1,21 +1,19 @@
 """Repeats the calls to a model after a search, to detect nondeterminism.
 
 A search makes each call once, so clocks, random numbers and counters would make its verdict
-arbitrary. So would the iteration order of a set and the identity of a value, which vary between
-processes. Calls are therefore repeated on copies of their arguments, whose sets iterate in reverse.
-A coarse clock or a rare random event may still give the same result, so calls to clocks are also
-detected directly.
+arbitrary. So would the identity of a value, and calls are therefore repeated on copies of their
+arguments. A coarse clock or a rare random event may still give the same result, so calls to clocks
+are also detected directly.
 """
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import nullcontext
 from functools import partial
-from types import FrameType
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.host.undo import on_exit, restoring, set_profile
+from splitbrain.host.undo import restoring
 from splitbrain.search.chance import noticed
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import divergence
@@ -25,10 +23,9 @@ from splitbrain.semantics.calls.invoke import Effect, place
 from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.ownership import ownership_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import NAMED, Handler
-from splitbrain.spec.values import PLAIN, Id, Reordered, value_type
+from splitbrain.spec.values import PLAIN, Id, value_type
 
 #: The number of each function's first calls, which are all repeated.
 FIRST_CALLS = 64
@@ -41,11 +38,9 @@ MAX_COPIED_VALUES = 12_000
 #: The number of distinct calls that are watched for clocks, which is several times slower.
 WATCHED_CALLS = 6
 
-_NO_RESULT = object()
-
 
 class Copies:
-    """Makes copies that are equal to the original, but differ in identity and set order."""
+    """Makes copies that are equal to the original, but differ in identity."""
 
     def __init__(self) -> None:
         #: By the `id()` of the original, which is retained to keep that id in use.
@@ -72,30 +67,23 @@ class Copies:
         """The function that copies the instances of a class."""
         if kind is Id:
             return lambda value: Id(value.kind, value.number)
-        if kind is frozenset:
-            return lambda value: Reordered(self.each(value))
         _, parts, build = value_type(kind)
         return lambda value: build(self.each(parts(value))) if parts else value
 
 
-def ask_again(system: System, monitor: Monitor) -> bool:
+def ask_again(system: System, monitor: Monitor) -> None:
     """Repeat the search's calls to the model, in reverse order.
 
     Raises ModelError if a result differs. Beyond a small number the calls are sampled evenly, so
     that this takes a fraction of the search's time.
-
-    Returns whether a copy has changed a result by its class. That may hide a dependence on its order.
     """
-    sees_class = False
     copies = Copies()
     for prop, words in reversed([*system.bound_results.items(), *monitor.values.items()]):
         ask = partial(holds, system, monitor, prop)
         where = partial(place, prop.function)
         for copy, watched, args in _share(list(words)):
             word = words[args] is True
-            sees_class |= _compare(
-                system, ask, args, word, copies if copy else None, where, watched
-            )
+            _compare(ask, args, word, copies if copy else None, where, watched)
     calls = system.model_cache.all_calls()
     known = [len(call.results) for call in calls]
     for call in reversed(calls):
@@ -106,14 +94,11 @@ def ask_again(system: System, monitor: Monitor) -> bool:
         for copy, watched, (*args, word) in _share(found, least):
             where = partial(place_of, system, call, args)
             word = behaviour(system, word)
-            sees_class |= _compare(
-                system, ask, args, word, copies if copy else None, where, watched
-            )
+            _compare(ask, args, word, copies if copy else None, where, watched)
     for call, count in zip(calls, known, strict=True):
         # A handler calls its guard, whose results for copies are memoised too.
         while len(call.results) > count:
             call.results.popitem()
-    return sees_class
 
 
 def _share(calls: Sequence[Any], least: int = COPIED_CALLS) -> Iterator[tuple[bool, bool, Any]]:
@@ -133,28 +118,17 @@ def _share(calls: Sequence[Any], least: int = COPIED_CALLS) -> Iterator[tuple[bo
 
 @restoring
 def _compare(
-    system: System,
     ask: Callable[..., Any],
     args: Sequence[Any],
     word: Any,
     copies: Copies | None,
     where: Callable[[], str],
     watched: bool,
-) -> bool:
-    """Raise ModelError if the result has changed, or if a watched call reads a clock.
-
-    Returns whether the result is the same only if `type` hides the class of a copied set.
-    """
-    has_failed = False
+) -> None:
+    """Raise ModelError if the result has changed, or if a watched call reads a clock."""
     given = copies.each(args) if copies else args
     with noticed() if watched else nullcontext(set[str]()) as chances:
-        try:
-            again = ask(*given)
-        except ModelError:
-            has_failed = True
-            again = _with_plain_classes(system, ask, args) if copies else _NO_RESULT
-            if again is _NO_RESULT:
-                raise
+        again = ask(*given)
     if chances:
         raise ModelError(
             f"{where()} is not deterministic: it {min(chances)}, but must depend only on its"
@@ -162,7 +136,7 @@ def _compare(
             " random.Random(seed)"
         )
     if again == word:
-        return has_failed
+        return
     shown = ", ".join(map(str, args))
     for _ in range(COPIED_CALLS):
         later = ask(*args)
@@ -172,55 +146,11 @@ def _compare(
                 " must depend only on its arguments, not on clocks, random numbers or earlier"
                 f" calls\n  called with {shown}\n  at first {word}\n  later {later}"
             )
-    if copies and _with_plain_classes(system, ask, args) == word:
-        return True
     raise ModelError(
         f"{where()} depends on the order in which Python iterates over a set, or on the identity of a"
         " value (is, id()), which differ between runs: use sorted(...) and ==\n"
         f"  called with {shown}"
     )
-
-
-@restoring
-def _with_plain_classes(system: System, ask: Callable[..., Any], args: Sequence[Any]) -> Any:
-    """Repeat a call on copies, with `type(x)` being `frozenset` for a copied set.
-
-    Returns `_NO_RESULT` if the call fails, or does not ask for such a class.
-    """
-    ownership = ownership_of(type(system.protocol))
-    plain_type = _PlainType()
-
-    def replace_type(frame: FrameType, event: str, argument: object) -> None:
-        variables = frame.f_globals
-        uses_builtin = "type" in frame.f_code.co_names and "type" not in variables
-        if uses_builtin and ownership.is_users(str(variables.get("__name__"))):
-            on_exit(variables.pop, "type", None)
-            variables["type"] = plain_type
-
-    # New copies, because the results of guards are memoised for the earlier ones.
-    given = Copies().each(args)
-    set_profile(replace_type)
-    try:
-        result = ask(*given)
-    except ModelError:
-        return _NO_RESULT
-    return result if plain_type.has_seen_copy else _NO_RESULT
-
-
-class _PlainType:
-    """Stands in for the builtin `type`, and gives `frozenset` as the class of a copied set."""
-
-    has_seen_copy = False
-
-    def __call__(self, *args: Any) -> type:
-        cls: type = type(*args)
-        if cls is not Reordered:
-            return cls
-        self.has_seen_copy = True
-        return frozenset
-
-    def __instancecheck__(self, value: Any) -> bool:
-        return isinstance(value, type)
 
 
 def walk_again(system: System, prop: Property, run: Run, *, is_trapped: bool = False) -> None:

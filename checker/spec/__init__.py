@@ -30,8 +30,8 @@ engine, the shipped models, the user or a library. For example, a user's model s
 user's code after `pip install` has put it among the libraries, because the packages that define a
 model's classes and properties are the user's wherever they are installed. Each guard that inspects
 code, such as the fingerprint of a model, names the kinds of owner whose modules it reads. There are
-two exceptions. Proofs and `checks/confirmation/set_order/` have their own lists of trusted modules,
-and the check of a lock goes only by the location of a file.
+two exceptions. Proofs have their own list of trusted modules, and the check of a lock goes only by the
+location of a file.
 
 Users import all of this from `splitbrain`. `models/two_phase_commit/model.py` is a short example.
 """

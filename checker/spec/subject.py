@@ -1,6 +1,6 @@
 """The capabilities of the subject of a check, which is a model or real code."""
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from inspect import ismethod
 from typing import Any
@@ -115,6 +115,10 @@ class Subject:
                 f"{class_location(cls, 'search_advice')}: {cls.__name__}.search_advice shadows a"
                 " method of Protocol: rename it"
             )
+
+    def unrecorded_calls(self) -> Iterable[Callable[[], object]]:
+        """A sample of the search's calls to the user's code that no `ModelCache` can repeat."""
+        return ()
 
     def hunt_scope(
         self, given: Collection[str]

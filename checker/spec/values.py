@@ -19,7 +19,6 @@ from collections.abc import (
     MutableSet,
     Sequence,
 )
-from contextvars import ContextVar
 from enum import Enum, Flag
 from functools import cache, lru_cache, partial
 from itertools import count
@@ -113,23 +112,6 @@ def wiped(local: Any, fresh: Any) -> Any:
     return attrs.evolve(local, **lost)
 
 
-#: Arranges the members of a `Reordered`. The default reverses Python's own order.
-SET_ORDER: ContextVar[Callable[[list[Any]], Iterable[Any]]] = ContextVar("order", default=reversed)
-
-
-class Reordered(frozenset[Any]):
-    """A frozenset that iterates in another order, to test whether a model depends on it."""
-
-    __slots__ = ()
-
-    def __iter__(self) -> Iterator[Any]:
-        return iter(SET_ORDER.get()([*frozenset.__iter__(self)]))
-
-    def __repr__(self) -> str:
-        members = SET_ORDER.get()([*frozenset.__iter__(self)])
-        return f"frozenset({{{', '.join(map(repr, members))}}})" if self else "frozenset()"
-
-
 class ValueType(NamedTuple):
     """How the instances of one class are ordered, taken apart and rebuilt."""
 
@@ -145,7 +127,7 @@ def value_type(cls: Any) -> ValueType:
     """Describe a class. If its instances are not values, `key` raises ModelError."""
     names = (cls.__qualname__, cls.__module__)
     # A subclass sorts next to the equal value of its base class.
-    tag = () if cls in (int, str, tuple, frozenset, Reordered) else names
+    tag = () if cls in (int, str, tuple, frozenset) else names
     if cls is type(None):
         return ValueType(lambda value: (0,))
     if issubclass(cls, int):
@@ -243,7 +225,7 @@ def same(first: Any, second: Any) -> bool:
     if first is second:
         return True
     cls = first.__class__
-    if cls is not second.__class__ and {cls, second.__class__} != {frozenset, Reordered}:
+    if cls is not second.__class__:
         return is_plain_form(first, second) or is_plain_form(second, first)
     return first == second if cls in _LEAVES else _comparison(cls)(first, second)
 
@@ -574,7 +556,8 @@ def _coder(cls: Any) -> Callable[..., Callable[[Any], int]]:
         check = "require_exact(v) or "
     names = {
         "require_exact": _require_exact,
-        "cls": frozenset if cls is Reordered else cls,
+        # A set that iterates in a chosen order is the same value as the plain one.
+        "cls": vars(cls).get("stands_for", cls),
         "__name__": __name__,
         "reject": _no_value,
         "attributes": _attributes,

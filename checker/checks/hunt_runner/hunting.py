@@ -35,6 +35,7 @@ from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.testbeds import Testbed
 from splitbrain.search.runs import Run
 from splitbrain.search.side_hunt.schedule import with_findings
+from splitbrain.search.sources import is_shipped_check
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import run_until_stopped
@@ -46,6 +47,8 @@ ALONE_SECONDS = 1.0
 #: The walks beyond its limit that a hunt may take until it has exercised the code.
 MAX_FURTHER_WALKS = 300
 FURTHER_WALKS_AT_ONCE = 10
+#: The most combinations of settings whose calls are watched.
+WATCHED_TESTBEDS = 8
 HUNG_WORKER = "a worker did not finish its last walk, so the code may hang"
 
 
@@ -73,6 +76,8 @@ def hunt(
     stopped = run_until_stopped(coordinator.run)
     if stopped and stopped.kind == "time" and coordinator.team.has_hung_worker:
         stopped = attrs.evolve(stopped, during=stopped.during or HUNG_WORKER)
+    if stopped and stopped.kind in ("time", "walks") and not stopped.during:
+        stopped = run_until_stopped(coordinator.watch_calls) or stopped
     task.tally.current_work = coordinator.statistics.work
     watch.changed |= coordinator.team.changed_fields
     watch.record(task.tally)
@@ -121,6 +126,8 @@ class _Coordinator:
         )
         self._hunter.sampler.must_stop = task.watchdog.stop_reason
         self._hunter.must_stop = self._must_stop_restarts
+        self._hunter.before_renewal = self.watch_calls
+        self._is_watched = False
         self._hunter.is_claimed = plan.is_claimed
         self._hunter.has_walk_limit = self._request.limits.walks != ENDLESS
         #: The sums over all processes.
@@ -178,6 +185,22 @@ class _Coordinator:
             stopped = self._queue.accept_before(self.team.max_walks) or stopped
         self.findings.finish_shortening()
         return stopped
+
+    def watch_calls(self) -> None:
+        """Once, raise ModelError for a mistake in the user's code that would hide a violation."""
+        plan = self._plan
+        # The first search of a deep check has watched the same code.
+        if self._is_watched or self.findings or self._request.is_deep:
+            return
+        self._is_watched = True
+        if is_shipped_check(plan.protocol, plan.properties):
+            return
+        # Imported late, because shipped models need no parser.
+        from splitbrain.checks.confirmation.watch.calls import Record, watch_calls
+
+        testbeds = self._hunter.testbeds_with_calls()[:WATCHED_TESTBEDS]
+        records = [Record(each.system, each.watcher.monitor, plan.properties) for each in testbeds]
+        watch_calls(records, is_sample=True)
 
     def _walk_until_stopped(self, stack: ExitStack) -> StopReason:
         watchdog = self._task.watchdog

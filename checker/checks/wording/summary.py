@@ -160,21 +160,6 @@ def _omissions(report: Report) -> Iterator[str]:
         yield f"checked only with --all-properties, because `promises` omits them: {few(names)}"
 
 
-def _id_comparisons(report: Report) -> Iterator[str]:
-    """Unlike a line that never ran, this also shows in a property, in a hunt and within one line."""
-    plan = report.plan
-    model = type(plan.protocol)
-    if is_shipped(model) or report.verdict is Verdict.VIOLATED:
-        return
-    from splitbrain.loading.id_comparisons import id_comparisons
-    from splitbrain.loading.unlisted import users_modules
-
-    modules = users_modules(plan.subject.written_class(model).__mro__, plan.properties)
-    names = [str(id) for id in report.system.ids]
-    if locations := list(id_comparisons(modules, names, only_sets=not plan.subject.is_pure)):
-        yield f"an id does not match its printed name, so compare str(id) at {few(locations)}"
-
-
 def remarks(report: Report) -> Iterator[str]:
     """The further facts that limit what a search has shown."""
     exploration = report.exploration
@@ -196,7 +181,6 @@ def remarks(report: Report) -> Iterator[str]:
         searched = "the continuations" if report.continues_a_run else "this scope"
         yield f"never happened in {searched}: {', '.join(report.missing)}"
     yield from _omissions(report)
-    yield from _id_comparisons(report)
     yield from skipped_view_remarks(report)
     yield from inactivity(report).lines()
     yield from unchanged_field_remarks(report)

@@ -25,7 +25,7 @@ def lint(files: tuple[str, ...], as_json: bool) -> int:
     """Report likely mistakes in the models in FILE.
 
     Finds mutable fields, missing returns, bounds outside `limit`, undecorated handlers, unhandled
-    messages, unused roles, and properties that no model lists or that cannot fail.
+    messages, discarded copies, unused roles, and properties that no model lists.
     The file is imported, but no handler runs.
     """
     # Keep the model's own output out of the result.

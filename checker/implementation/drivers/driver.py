@@ -10,6 +10,7 @@ from subprocess import PIPE, Popen, TimeoutExpired
 from time import monotonic
 
 from splitbrain.host.exiting import closed_at_exit
+from splitbrain.host.hash_seed import users_environment
 from splitbrain.host.pipes import Pipes, await_exits, open_pipes
 from splitbrain.host.processes import child
 from splitbrain.implementation.drivers.stderr_log import EXCERPT_BYTES, MAX_REQUEST_BYTES, StderrLog
@@ -64,7 +65,7 @@ class Driver:
         is_logged: bool = False,
     ) -> None:
         """Start the process. Raises DriverError."""
-        environment = dict(os.environ)
+        environment = users_environment()
         environment.pop(RANDOM_VARIABLE, None)
         if varies_draws:
             environment[RANDOM_VARIABLE] = "varied"

@@ -105,6 +105,11 @@ class DriverRuntime(Runtime):
         ensure_built(self._adapter, self.declarations.location)
         return build_seconds(self._adapter, since)
 
+    def call_adapter(
+        self, setup: ClusterSetup, id: Id, history: InputHistory, observation: Observation
+    ) -> None:
+        self.decoder.evaluate_guards(setup, id, observation)
+
     def missing_key_error(self) -> SplitbrainError:
         self.close()
         return _MissingKeyError(

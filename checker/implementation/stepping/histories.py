@@ -50,6 +50,9 @@ class HistoryTable(StepTable):
             return ()
         return next(iter(self.reaching[state]))
 
+    def taken(self) -> list[tuple[NodeState, Input]]:
+        return [(state, input) for state, results in self.results.items() for input in results]
+
     def new_node(self, id: Id) -> CodeNode:
         """A node that reports its keys."""
         return self.runtime.node(self.setup, id)

@@ -28,8 +28,8 @@ class LiveNodes(StepTable):
     def __init__(self, runtime: Runtime, setup: ClusterSetup) -> None:
         super().__init__(runtime, setup)
         self._observations: dict[str, Observation] = {}
-        #: For each key, the previous key and the input that leads from there.
-        self._parents: dict[str, tuple[str, Input]] = {}
+        #: For each key, the previous state and the input that leads from there.
+        self._parents: dict[str, tuple[NodeState, Input]] = {}
         #: Marks the nodes of this table. Another table must start with fresh ones.
         self._owner = object()
         #: The source line of each exception without a message, by the text of its panic.
@@ -46,6 +46,9 @@ class LiveNodes(StepTable):
     def history_of(self, state: NodeState) -> InputHistory:
         return self._inputs_between("", state.disk) or ()
 
+    def taken(self) -> list[tuple[NodeState, Input]]:
+        return [*self._parents.values()]
+
     def step(self, state: NodeState, input: Input) -> Observation:
         key = history_key(state, input)
         if known := self._observations.get(key):
@@ -59,7 +62,7 @@ class LiveNodes(StepTable):
         except CallError as error:
             raise self._record_failure(state, input, error) from error
         self._observations[key] = result
-        self._parents[key] = (state.disk, input)
+        self._parents[key] = (state, input)
         self._keep_payloads(result)
         return result
 
@@ -96,7 +99,8 @@ class LiveNodes(StepTable):
         while key != ancestor:
             if not key:
                 return None
-            key, input = self._parents[key]
+            state, input = self._parents[key]
+            key = state.disk
             inputs.append(input)
         inputs.reverse()
         return tuple(inputs)

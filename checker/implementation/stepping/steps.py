@@ -82,6 +82,10 @@ class StepTable(ABC):
     def history_of(self, state: NodeState) -> InputHistory:
         """The inputs that bring a new node into a state."""
 
+    @abstractmethod
+    def taken(self) -> list[tuple[NodeState, Input]]:
+        """The steps so far that have not failed."""
+
     def delivery(self, sender: Id, message: Message) -> Input:
         """The input by which a message arrives."""
         input = self._deliveries.get((sender, message))

@@ -64,6 +64,8 @@ class Hunter:
         self.has_walk_limit = False
         #: Called after each counted walk of the checker, with its testbed and its run.
         self.after_walk: Callable[[Testbed, Run], None] = lambda testbed, run: None
+        #: Called before the memoised calls are discarded because there are too many.
+        self.before_renewal: Callable[[], None] = lambda: None
         #: If it is set, a violation counts only in the runs that it accepts.
         self.is_claimed: RunFilter | None = None
         #: Given the work of a round or a walk with restarts, returns whether a limit ends it early.
@@ -92,6 +94,15 @@ class Hunter:
         """The testbed for these settings."""
         return self._testbeds.get(settings)
 
+    def testbeds_with_calls(self) -> list[Testbed]:
+        """The kept testbeds. Episodes and drivers memoise nothing there, so a walk may be added."""
+        if not any(testbed.watcher.monitor.values for testbed in self._testbeds.latest()):
+            testbed = self.testbed({})
+            names = {prop.name for prop in self.properties}
+            trial = RunTrial(testbed, self.properties, names, Random(0), Statistics())
+            trial.run(self._driving(testbed, Scale()), (), self.baseline)
+        return self._testbeds.latest()
+
     def walk(
         self, number: int, names: Collection[str], known: Collection[str] = (), counts: bool = True
     ) -> dict[str, Finding]:
@@ -102,8 +113,10 @@ class Hunter:
         counts: False if the walk is a repetition, which the statistics must not count again.
         """
         if self._steps_since_renewal > RENEWAL_STEPS:
+            self.before_renewal()
             self.renew()
         elif self._episodes and self._episodes.size > RENEWAL_RESULTS:
+            self.before_renewal()
             self.renew()
             # The tables are in reference cycles.
             gc.collect()

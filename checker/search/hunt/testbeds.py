@@ -49,6 +49,10 @@ class Testbeds:
         """Discard the memoised calls, and with them all live nodes."""
         self._cached.clear()
 
+    def latest(self) -> list[Testbed]:
+        """The kept testbeds, beginning with the one that was used last."""
+        return [*reversed(self._cached.values())]
+
     def get(self, settings: Settings) -> Testbed:
         """The testbed for these settings."""
         key = tuple(settings.items())

@@ -102,6 +102,8 @@ class MergedViews:
         self.inferred: Mapping[Declaration, tuple[str, ...]] = {}
         #: May end a guess that does not pay, by raising WrongGuessError.
         self.review: Review | None = None
+        #: Whether a call tests the fields of its function.
+        self.is_testing = True
         self._calls = Counter[Declaration]()
         self.representatives = cache(Representatives)
         self.references = cache(_references)
@@ -151,7 +153,7 @@ class MergedViews:
         IncompleteFieldsError instead if the declarations are relied on.
         """
         fields = self.fields(declaration)
-        if fields is None:
+        if fields is None or not self.is_testing:
             return function(*clusters, *rest)
         if self.review and declaration.fields is None:
             self._calls[declaration] += 1

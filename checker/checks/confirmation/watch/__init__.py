@@ -1,0 +1,21 @@
+"""Repeats the calls of a search, and watches the values that pass through the user's code.
+
+This finds two kinds of mistake that Python accepts, and that would earn a wrong pass:
+
+- A result depends on the order of a set, as that of `next(iter(s.votes))` does. A search takes equal
+  sets for one value, so it sees only one of the results.
+- An expression tests nothing, as `n.role == "leader"` does if `role` is an enum.
+
+`calls.py` chooses the calls and repeats them on the model itself. `rewriting.py` replaces the code of
+each function that starts by the version of `taps.py`, in which every expression passes its value on:
+
+    if s.role == "leader":        if SITE.equals(constant(watched(s).role)) ...
+
+Every value goes to `stand_ins.py`, which replaces a set by one that iterates in an order of
+`orders.py`. It therefore does not matter what makes a set, or what reads it. An order that was read
+before the check, as by the constant `list(PEERS)`, is an input of the check.
+
+The operands of comparisons also go to `comparisons.py`, and conditions and discarded results to
+`sites.py`. A site is judged after all calls, so one value that makes sense there clears it. What the
+other values mean is decided by `mismatches.py`, with the fields and texts of `known_values.py`.
+"""

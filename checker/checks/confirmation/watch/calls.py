@@ -1,0 +1,251 @@
+"""Chooses the calls of a search that are watched, repeats them, and reports what they show."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from itertools import chain, zip_longest
+from typing import Any, NamedTuple
+
+from splitbrain.checks.confirmation.watch.known_values import KnownValues
+from splitbrain.checks.confirmation.watch.orders import MAX_ORDERS, Order
+from splitbrain.checks.confirmation.watch.rewriting import Rewriting
+from splitbrain.checks.confirmation.watch.sites import Caller, Evidence
+from splitbrain.checks.confirmation.watch.stand_ins import INACTIVE, STAND_INS, StandIns, watched
+from splitbrain.errors import ModelError
+from splitbrain.host.undo import on_exit, pause_garbage_collection, restoring, set_attribute
+from splitbrain.loading.expressions import register_source
+from splitbrain.search.determinism import behaviour, holds, place_of
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.sources import is_shipped
+from splitbrain.semantics.calls.invoke import place
+from splitbrain.semantics.calls.memoised_call import MemoisedCall
+from splitbrain.semantics.system import System
+from splitbrain.spec.ownership import defining_modules, ownership_of
+from splitbrain.spec.properties import Property
+from splitbrain.spec.values import Exact
+
+#: About this many calls of each function are repeated: all that a search keeps, or a small sample.
+ALL_CALLS = MemoisedCall.SAMPLES
+FEW_CALLS = 256
+#: For each function, the most repetitions in further orders, as a multiple of `FEW_CALLS`.
+FURTHER_ORDERS = 8
+#: The first repetitions of the calls take turns among this many orders.
+_FIRST_ORDERS = 6
+#: The most mistakes that one error lists.
+_LISTED_MISTAKES = 5
+
+
+class Record(NamedTuple):
+    """A system and a monitor, which have memoised the calls of a search."""
+
+    system: System
+    monitor: Monitor
+    properties: Sequence[Property]
+
+
+class _Call(NamedTuple):
+    function: MemoisedCall | Property
+    arguments: Sequence[Any]
+    result: Any
+
+
+@restoring
+def watch_calls(records: Sequence[Record], *, is_sample: bool = False) -> str:
+    """Raise ModelError if a result depends on the order of a set, or an expression tests nothing.
+
+    Returns why the order could not be varied, or "".
+
+    Args:
+        records: Those of one model, with the same properties.
+    """
+    watch = _Watch(records)
+    most = FEW_CALLS if is_sample else ALL_CALLS
+    doubt = ""
+    for record in records:
+        repeater = _Repeater(record, watch, varies_sets=True)
+        for calls in chain(_property_calls(record, most), _model_calls(record.system, most)):
+            doubt = repeater.repeat(calls) or doubt
+    doubt = watch.rewriting.escape or doubt
+    watch.repeat_real_code()
+    watch.raise_mistakes()
+    return doubt
+
+
+@restoring
+def watch_violated(record: Record) -> None:
+    """Raise ModelError if a violated property has an expression that tests nothing.
+
+    A counterexample is a real run, whatever other mistakes the model has.
+    """
+    names = record.monitor.decided
+    if any(prop.name in names and not prop.is_shipped for prop in record.properties):
+        watch = _Watch([record])
+        repeater = _Repeater(record, watch, varies_sets=False)
+        for calls in _property_calls(record, FEW_CALLS):
+            repeater.repeat([call for call in calls if getattr(call.function, "name", "") in names])
+        watch.raise_mistakes()
+
+
+class _Watch:
+    """Rewrites the code that runs, and collects its evidence, until the enclosing undo scope ends."""
+
+    def __init__(self, records: Sequence[Record]) -> None:
+        self._systems = [record.system for record in records]
+        self._properties = records[0].properties
+        self._model = type(self._systems[0].protocol)
+        for prop in self._properties:
+            register_source(prop)
+        # The copies stay alive, so collections would only traverse the heap.
+        pause_garbage_collection()
+        self.evidence = Evidence()
+        ownership = ownership_of(self._model, properties=self._properties)
+        self.rewriting = Rewriting(ownership, self.evidence)
+
+    def repeat_real_code(self) -> None:
+        """Its sets keep their order, and only the modules of the adapter and its properties count."""
+        self.evidence.caller = Caller.REAL_CODE
+        modules = defining_modules([self._model], self._properties)
+        for function in self._systems[0].subject.unrecorded_calls():
+            self.rewriting.call(function, modules.__contains__)
+            while self.rewriting.catch_up():
+                self.rewriting.call(function, modules.__contains__)
+
+    def raise_mistakes(self) -> None:
+        if mistakes := self.evidence.mistakes(KnownValues(self._systems, self._properties)):
+            raise ModelError("\n".join(mistakes[:_LISTED_MISTAKES]))
+
+
+def _property_calls(record: Record, most: int) -> Iterator[list[_Call]]:
+    """An even sample for each property and bound, and further calls until each view has occurred."""
+    for prop, values in (*record.system.bound_results.items(), *record.monitor.values.items()):
+        # The bound on the spread of epochs is not one of the model's functions.
+        if prop.function.__module__ == System.__module__:
+            continue
+        stride = len(values) // (most + 1) + 1
+        calls = []
+        views = set[int]()
+        for index, (arguments, value) in enumerate(values.items()):
+            known = len(views)
+            if stride > 1 and most == ALL_CALLS and prop.views and not prop.blind:
+                views.update(map(id, arguments[prop.views - 1]))
+            if index % stride == 0 or len(views) > known:
+                calls.append(_Call(prop, arguments, value is True))
+        yield calls
+
+
+def _model_calls(system: System, most: int) -> Iterator[list[_Call]]:
+    """The tests of shipped models cover their functions, and real code is no function of its state."""
+    histories = {fold.name for fold in system.folds}
+    is_own = system.subject.is_pure and not is_shipped(type(system.protocol))
+    for function in system.model_cache.all_calls():
+        if is_own or (function.what in histories and not function.handler):
+            made = [*function.results.values(), *function.sampled]
+            stride = len(made) // (most + 1) + 1
+            yield [_Call(function, call[:-1], call[-1]) for call in made[::stride]]
+
+
+class _Repeater:
+    """Repeats calls of one record, until the enclosing undo scope ends."""
+
+    def __init__(self, record: Record, watch: _Watch, *, varies_sets: bool) -> None:
+        self._system = record.system
+        self._monitor = record.monitor
+        self._rewriting = watch.rewriting
+        self._evidence = watch.evidence
+        self._stand_ins = StandIns(self._system.model_cache.value.classes)
+        self._active = self._stand_ins if varies_sets else INACTIVE
+        # These calls are not the search's, so they are no test of the fields that it has merged.
+        set_attribute(self._system.merged_views, "is_testing", False)
+        for function in self._system.model_cache.all_calls():
+            # A handler calls its guard, whose results for copies are memoised too.
+            on_exit(_truncate, function.results, len(function.results))
+
+    def repeat(self, calls: Sequence[_Call]) -> str:
+        """Repeat each call of one function, and those that read an order in further orders."""
+        by_readers = defaultdict(list)
+        for index, call in enumerate(calls):
+            result, order = self._result(call, index % _FIRST_ORDERS)
+            if not self._agree(call, result, call.result):
+                return self._blame(call, result, order)
+            if order.readers:
+                by_readers[frozenset(order.readers)].append((call, order))
+        # The groups take turns, so that a rare branch gets its share.
+        groups = [_spread(group) for group in by_readers.values()]
+        remaining = FURTHER_ORDERS * FEW_CALLS
+        for call, order in filter(None, chain.from_iterable(zip_longest(*groups))):
+            for number in order.other_numbers():
+                remaining -= 1
+                result, other = self._result(call, number)
+                if not self._agree(call, result, call.result):
+                    return self._blame(call, result, other)
+            if remaining <= 0:
+                break
+        return ""
+
+    def _result(self, call: _Call, number: int) -> tuple[Any, Order]:
+        """The result in one order, once no function and no cache has escaped that order."""
+        stand_ins = self._stand_ins
+        is_property = isinstance(call.function, Property)
+        self._evidence.caller = (
+            Caller.TRUE_PROPERTY if is_property and call.result else Caller.MODEL
+        )
+        token = STAND_INS.set(self._active)
+        try:
+            while True:
+                stand_ins.order = None
+                function = self._prepared(call)
+                order = stand_ins.order = Order(number)
+                result = self._rewriting.call(function, bool)
+                stand_ins.order = None
+                stand_ins.release_values()
+                must_repeat = self._rewriting.catch_up() or stand_ins.has_new_cache
+                if must_repeat or order.readers:
+                    stand_ins.clear_caches()
+                if not must_repeat:
+                    return result, order
+        finally:
+            STAND_INS.reset(token)
+
+    def _prepared(self, call: _Call) -> Callable[[], Any]:
+        arguments = map(self._active.copied, call.arguments)
+        if isinstance(call.function, Property):
+            watched(call.function.function)
+            return partial(holds, self._system, self._monitor, call.function, *arguments)
+        return partial(call.function.compute, *arguments)
+
+    def _agree(self, call: _Call, first: Any, second: Any) -> bool:
+        """Most results are equal as they are, and `behaviour` hashes every part of them."""
+        if first == second:
+            return True
+        if getattr(call.function, "is_start", False) and type(first) is type(second) is tuple:
+            # A search tries every alternative.
+            return {Exact([each]) for each in first} == {Exact([each]) for each in second}
+        return bool(behaviour(self._system, first) == behaviour(self._system, second))
+
+    def _blame(self, call: _Call, result: Any, order: Order) -> str:
+        """Raise ModelError if an order has changed the result of a call. Otherwise return a doubt."""
+        function, arguments, _ = call
+        if isinstance(function, Property):
+            where = place(function.function)
+        else:
+            where = place_of(self._system, function, arguments)
+        others = (self._result(call, number)[0] for number in range(MAX_ORDERS))
+        if not order.readers or all(self._agree(call, result, other) for other in others):
+            return f"{where} has another result when it is watched, as if its file had been edited"
+        location, _, name = where.rpartition(": ")
+        raise ModelError(
+            f"{location or name}: the result depends on the order in which Python iterates"
+            f" over a set, which is not defined. In {name.rstrip(',')}, or in what it"
+            " uses, write sorted(...), break ties in the key of min() and max(), or return"
+            f" one outcome for each choice\n  called with {', '.join(map(str, arguments))}"
+        )
+
+
+def _spread[T](items: list[T]) -> list[T]:
+    """The items in an order in which each beginning is an even sample."""
+    return [items[at] for at in sorted(range(len(items)), key=lambda at: f"{at:020b}"[::-1])]
+
+
+def _truncate(results: dict[Any, Any], count: int) -> None:
+    while len(results) > count:
+        results.popitem()

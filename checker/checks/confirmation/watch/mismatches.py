@@ -1,0 +1,228 @@
+"""Decides whether a comparison that was never true could have been.
+
+Python itself says whether two values are of one kind: otherwise the `__eq__` of both gives up. That is
+a mistake unless the code may mix those kinds on purpose, as a field of the type `int | str` does.
+"""
+
+import ast
+import re
+from collections.abc import Callable, Collection, Iterator, Mapping, Set
+from difflib import SequenceMatcher
+from enum import Enum
+from inspect import isroutine
+from typing import Any, NamedTuple
+
+from splitbrain.checks.confirmation.watch.known_values import KnownValues
+from splitbrain.checks.confirmation.watch.sites import why_uncalled
+from splitbrain.spec.values import Id
+
+#: How similar a typing error is to its word at least.
+_TYPO_SIMILARITY = 0.8
+#: For messages: the name of each kind, and what to write for it. The first class that fits counts.
+_KINDS: dict[Any, tuple[str, str]] = {
+    Id: ("an id", "compare str(id) with a name such as 'n1', or id.number with a number"),
+    Enum: ("an enum", "compare it with a member"),
+    list: ("a list", "write a tuple or a set, like the other value"),
+    Set: ("a set", "write set() or {1, 2} for a set, and len() for its size"),
+    Mapping: ("a mapping", "compare its .keys() or its .items()"),
+    bool: ("a truth value", "write True or False"),
+    str: ("text", ""),
+    int | float: ("a number", ""),
+    tuple: ("a tuple", ""),
+}
+
+
+class Written(NamedTuple):
+    """What the source of a comparison says about its operands."""
+
+    #: The attributes and the strings in it.
+    fields: frozenset[str]
+    texts: frozenset[str]
+    #: The operands of all comparisons that `and` and `or` join to it.
+    operands: frozenset[str]
+    #: Whether it compares only attributes and literals, so that no operand is a default of the code.
+    is_direct: bool
+
+    @classmethod
+    def of(cls, node: ast.expr, whole: ast.expr, is_direct: bool) -> Written:
+        parts = [*ast.walk(node)]
+        fields = {part.attr for part in parts if isinstance(part, ast.Attribute)}
+        texts = {x.value for x in parts if isinstance(x, ast.Constant) and isinstance(x.value, str)}
+        comparisons = (part for part in ast.walk(whole) if isinstance(part, ast.Compare))
+        sides = [side for each in comparisons for side in (each.left, *each.comparators)]
+        sides += [member for side in sides for member in getattr(side, "elts", ())]
+        return cls(
+            frozenset(fields), frozenset(texts), frozenset(map(ast.unparse, sides)), is_direct
+        )
+
+
+def mistake(
+    pairs: Collection[tuple[Any, Any]],
+    written: Callable[[], Written],
+    known: KnownValues,
+    *,
+    is_partial: bool,
+) -> str:
+    """Why some of these unequal values of one site could not have been equal, or "".
+
+    Args:
+        is_partial: Other values may occur there, so only two spellings of one thing are a mistake.
+    """
+    compared = [[*_parts(left, right)] for left, right in pairs]
+    comparable = {place for parts in compared for place, *pair in parts if _are_alike(*pair)}
+
+    def why_unequal(place: tuple[int, ...], left: Any, right: Any) -> str:
+        if not _are_alike(left, right):
+            if place in comparable:
+                return ""
+            return _wrong_kind(left, right, written(), known, is_partial=is_partial)
+        if isinstance(left, str) and isinstance(right, str):
+            return _wrong_text(left, right, written(), known, is_partial=is_partial)
+        return ""
+
+    problems = set()
+    for parts in compared:
+        reasons = [why_unequal(*part) for part in parts if part[1] != part[2]]
+        # If another part differs with reason, the mistaken one has decided nothing.
+        if reasons and all(reasons):
+            problems.add(reasons[0])
+    return min(problems, default="")
+
+
+def _parts(left: Any, right: Any, place: tuple[int, ...] = ()) -> Iterator[tuple[Any, Any, Any]]:
+    """The place and the values of each two items that `==` compares."""
+    are_sequences = all(
+        isinstance(x, tuple | list) and not isinstance(x, Id) for x in (left, right)
+    )
+    if are_sequences and _are_alike(left, right) and len(left) == len(right):
+        for index, pair in enumerate(zip(left, right, strict=True)):
+            yield from _parts(*pair, (*place, index))
+    else:
+        yield place, left, right
+
+
+def _are_alike(left: Any, right: Any) -> bool:
+    if type(left) is type(right):
+        return True
+    answers = (type(a).__eq__(a, b) for a, b in ((left, right), (right, left)))
+    return any(answer is not NotImplemented for answer in answers)
+
+
+def _wrong_kind(
+    left: Any, right: Any, written: Written, known: KnownValues, *, is_partial: bool
+) -> str:
+    if left is None or right is None:
+        return ""
+    for one, other in ((left, right), (right, left)):
+        if isroutine(one) and not callable(other) and not is_partial:
+            return why_uncalled(one) if _kind(other) else ""
+        if isinstance(one, type) and known.is_record(other) and isinstance(other, one):
+            return f"{one.__name__} is a class: write isinstance(..., {one.__name__})"
+    kinds = [_kind(each) or known.is_record(each) for each in (left, right)]
+    # Messages and roles of several classes are compared on purpose, and so are other objects.
+    if not all(kinds) or all(map(known.is_record, (left, right))):
+        return ""
+    meant = _meant(left, right) or _meant(right, left)
+    if meant:
+        if {*map(_source_of, meant)} <= written.operands:
+            return ""  # The code accepts both spellings.
+        is_text = any(isinstance(each, str) for each in meant)
+        if not is_text and known.mixes(type(left), type(right), written.fields, otherwise=False):
+            return ""
+    elif is_partial or _may_be_mixed(left, right, written, known):
+        return ""
+    advice = next(
+        (_KINDS[cls][1] for cls in _KINDS if any(isinstance(x, cls) for x in (left, right))), ""
+    )
+    if member := next((each for each in meant or () if isinstance(each, Enum)), None):
+        advice = f"{_KINDS[Enum][1]}, such as {_source_of(member)}"
+    return (
+        f"{_source_of(left)} is {_kind(left) or 'a record'}, and {_source_of(right)} is"
+        f" {_kind(right) or 'a record'}, so they differ: {advice or 'convert one of them'}"
+    )
+
+
+def _may_be_mixed(left: Any, right: Any, written: Written, known: KnownValues) -> bool:
+    if (
+        _is_collection(left)
+        and _is_collection(right)
+        and (written.is_direct or not (left and right))
+    ):
+        return known.mixes(type(left), type(right), written.fields, otherwise=False)
+    for value in (left, right):
+        if type(value) is str:
+            is_own_word = value in written.texts or not written.is_direct
+            if is_own_word and known.has_text(value):
+                return True
+        elif not written.is_direct and _may_be_default(value, known):
+            return True
+    return known.mixes(type(left), type(right), written.fields, otherwise=True)
+
+
+def _may_be_default(value: Any, known: KnownValues) -> bool:
+    """Whether a function may return it in place of a result, as it may return None."""
+    if isinstance(value, Enum | bool) or known.is_record(value):
+        return True
+    return value <= 0 if isinstance(value, int | float) else not value
+
+
+def _is_collection(value: Any) -> bool:
+    return isinstance(value, Collection) and not isinstance(value, str | Id)
+
+
+def _meant(value: Any, other: Any) -> tuple[Any, Any] | None:
+    """The value of the first one's kind that the other spells, with that other."""
+    if _is_collection(value) and _is_collection(other):
+        return (value, other) if isinstance(other, list) and [*value] == other else None
+    if not isinstance(other, str | int) or isinstance(other, Enum | bool):
+        return None
+    candidates = [value]
+    if isinstance(value, Enum | bool):
+        candidates = [*type(value)] if isinstance(value, Enum) else [False, True]
+    for each in candidates:
+        spellings = [str(each), *(getattr(each, name, ...) for name in ("name", "value", "number"))]
+        is_atom = isinstance(each, Id | Enum | int)
+        if is_atom and _normal(other) in map(_normal, spellings):
+            return each, other
+    return None
+
+
+def _wrong_text(
+    left: str, right: str, written: Written, known: KnownValues, *, is_partial: bool
+) -> str:
+    for value, text in ((left, right), (right, left)):
+        if type(text) is not str or (value in written.texts and text not in written.texts):
+            continue
+        meant = _meant(value, text) if isinstance(value, Enum) else None
+        # `str(Role.LEADER)` has the name of the class.
+        name = re.sub(r"^[A-Z]\w*\.(?=[A-Za-z_]\w*$)", "", value)
+        if not meant and _normal(text) in (_normal(value), _normal(name)):
+            meant = value, text
+        if meant and meant[0] != text and not {*map(_source_of, meant)} <= written.operands:
+            return f"the value is {str(meant[0])!r}, and not {text!r}"
+        if text in written.texts and not is_partial and _is_misspelt(text, value, known):
+            return f"no value is {text!r}, and the code has that text nowhere else: correct it"
+    return ""
+
+
+def _is_misspelt(text: str, value: str, known: KnownValues) -> bool:
+    if not known.is_from_state(value) or known.has_text(text, like=value):
+        return False
+    if known.has_all_code:
+        return True
+    # A library may report further words, which often extend others, as "unlocked" does.
+    if text in value or value in text or abs(len(text) - len(value)) > 1:
+        return False
+    return SequenceMatcher(None, text, value).ratio() >= _TYPO_SIMILARITY
+
+
+def _normal(value: Any) -> str:
+    return re.sub(r"(?<=[a-z])[ _-](?=[a-z])", "", str(value).lower())
+
+
+def _kind(value: Any) -> str:
+    return next((name for cls, (name, _) in _KINDS.items() if isinstance(value, cls)), "")
+
+
+def _source_of(value: Any) -> str:
+    return f"{type(value).__name__}.{value.name}" if isinstance(value, Enum) else repr(value)

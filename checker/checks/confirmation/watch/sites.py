@@ -1,0 +1,286 @@
+"""The places in a user's code at which values are watched: conditions and discarded results.
+
+A site is a constant of rewritten code, and its taps run very often. It is *open* while it may still be
+a mistake. The first value that makes sense there closes it.
+"""
+
+import ast
+from collections.abc import Collection, Iterable, Iterator
+from enum import Enum, Flag, auto
+from functools import cached_property
+from inspect import isroutine
+from os.path import basename
+from types import ModuleType, NoneType
+from typing import Any, NamedTuple
+
+from splitbrain.checks.confirmation.watch.known_values import KnownValues
+from splitbrain.checks.confirmation.watch.stand_ins import INACTIVE, STAND_INS
+from splitbrain.host.undo import on_exit
+from splitbrain.loading.findings import DISCARDED_COPY
+from splitbrain.spec.values import Id
+
+_WHOLE_COMPARISON = "write a whole comparison, as in `x == a or x == b` or `x in (a, b)`"
+_EXPLANATION = 'an explanation counts as true here: write `all(...) or "reason"`, or return it'
+
+
+class Caller(Enum):
+    """On whose behalf a function runs."""
+
+    #: A property, in a call that has returned True.
+    TRUE_PROPERTY = auto()
+    #: Any other function of values that the search knows.
+    MODEL = auto()
+    #: An adapter, whose objects may hold anything, and of whose steps only a few are repeated.
+    REAL_CODE = auto()
+
+
+class Source(NamedTuple):
+    file: str
+    text: str
+
+
+class Evidence:
+    """The sites that are watched until the enclosing undo scope ends."""
+
+    def __init__(self) -> None:
+        self.caller = Caller.MODEL
+        self._sites: list[Site] = []
+        on_exit(self._close)
+
+    def open(self, constants: Iterable[Any]) -> None:
+        """Begin to watch the sites among the constants of some code."""
+        for site in constants:
+            if isinstance(site, Site):
+                self._sites.append(site)
+                site.reset(self)
+
+    def _close(self) -> None:
+        for site in self._sites:
+            site.reset(None)
+
+    def mistakes(self, known: KnownValues) -> list[str]:
+        """The location, problem and fix of each, in the order of their lines."""
+        found = {}
+        for site in self._sites:
+            if site.is_open and (problem := site.problem(known)):
+                line = basename(site.source.file), site.node.lineno
+                found.setdefault(line, f"`{site.text}` {problem}")
+        return [f"{file}:{line}: {text}" for (file, line), text in sorted(found.items())]
+
+
+class Site:
+    """An expression, with what the calls have shown about it."""
+
+    is_open = False
+    _evidence: Any = None
+    _left: Any = None
+
+    def __init__(self, source: Source, node: ast.expr) -> None:
+        self.source = source
+        #: Only its position is valid, because the taps are inserted into it.
+        self.node = node
+
+    def reset(self, evidence: Evidence | None) -> None:
+        """Forget all values. The site is open if there is evidence to collect."""
+        self.is_open = evidence is not None
+        self._evidence = evidence
+        self._left = None
+        #: The values that may show a mistake, in a form that the subclass chooses.
+        self._seen: dict[Any, Any] = {}
+
+    def problem(self, known: KnownValues) -> str:
+        """What is wrong and how to mend it, or ""."""
+        return next(iter(self._seen.values()), "")
+
+    def left(self, value: Any) -> Any:
+        if self.is_open:
+            self._left = value
+        return value
+
+    @cached_property
+    def text(self) -> str:
+        return ast.unparse(self._written(self.node))
+
+    def _written(self, node: ast.expr) -> ast.expr:
+        """An expression as it is without taps."""
+        text = ast.get_source_segment(self.source.text, node)
+        return ast.parse(f"({text})", mode="eval").body
+
+
+class Condition(Site):
+    """An expression that Python takes for true or false. It is closed by a false value."""
+
+    def __init__(self, source: Source, node: ast.expr, *, decides: bool = True) -> None:
+        """decides: whether the test of the whole condition ends if this one is true."""
+        super().__init__(source, node)
+        self._decides = decides
+        self._is_read = isinstance(node, ast.Name | ast.Attribute | ast.Subscript)
+        self._name = getattr(node, "attr", None) or getattr(node, "id", None)
+        self._is_field = isinstance(node, ast.Attribute)
+
+    def tests(self, value: Any) -> Any:
+        if self.is_open:
+            is_data = isinstance(value, int | str | NoneType | Enum) or type(value) in (tuple, list)
+            if is_data and not value:
+                self.is_open = False
+            else:
+                self._seen[type(value), self._evidence.caller] = value
+        return value
+
+    def tests_items(self, items: Any) -> Any:
+        if self.is_open and isinstance(items, Iterator):
+            return map(self.tests, items)
+        if self.is_open and type(items) in (tuple, list):
+            for item in items:
+                self.tests(item)
+        return items
+
+    def problem(self, known: KnownValues) -> str:
+        for (cls, caller), value in self._seen.items():
+            why = self._why_never_false(value)
+            if not why and caller is Caller.TRUE_PROPERTY and cls is not bool:
+                why = self._why_no_verdict(value, known)
+            if why:
+                return f"is always true, so it tests nothing: {why}"
+        return ""
+
+    def _why_never_false(self, value: Any) -> str:
+        """A variable may hold a function or a member, and otherwise None."""
+        if isroutine(value):
+            is_method = not isinstance(getattr(value, "__self__", None), ModuleType | NoneType)
+            is_named = value.__name__ == self._name or not self._is_read
+            return why_uncalled(value) if is_named or (is_method and not self._is_field) else ""
+        if isinstance(value, Iterator) and not self._is_read:
+            return "it is no truth value: put it into all() or any()"
+        if isinstance(value, Enum) and value.name == self._name:
+            return _WHOLE_COMPARISON
+        return ""
+
+    def _why_no_verdict(self, value: Any, known: KnownValues) -> str:
+        if isinstance(value, str):
+            has_verdicts = any(cls is bool for cls, _ in self._seen)
+            return _EXPLANATION if has_verdicts or (" " in value and not self._is_read) else ""
+        if type(value) in (tuple, list) and type(value[0]) is bool and not self._is_read:
+            return "it is no truth value: put it into all() or any()"
+        is_symbol = isinstance(value, Id | Enum) and not isinstance(value, Flag | int)
+        if is_symbol and self._is_field and self._decides:
+            classes = known.fields.get(str(self._name))
+            if classes and all(issubclass(each, Id | Enum) for each in classes):
+                return "compare it with a value"
+        return ""
+
+
+def why_uncalled(function: Any) -> str:
+    """The problem of a function that is used in place of its result."""
+    name = function.__name__
+    if name == "<lambda>":
+        return "a lambda is never called: write only its body"
+    return f"`{name}` is never called: write {name}()"
+
+
+class Alternative(Site):
+    """A constant after `or`. It is a default after a value, but decides the whole after a test."""
+
+    def __init__(self, source: Source, node: ast.expr, *, is_condition: bool) -> None:
+        super().__init__(source, node)
+        self._is_condition = is_condition
+
+    def follows(self, value: Any) -> Any:
+        if self.is_open:
+            # Text may be the explanation that a property returns, and a truth value is a switch.
+            is_text = isinstance(value, str) and self._is_condition
+            is_value = isinstance(value, int | Enum | tuple) and not isinstance(value, bool | str)
+            if self._left is False and (is_text or is_value) and value:
+                self._seen[0] = (
+                    f"after `or` is always true, so it tests nothing: {_WHOLE_COMPARISON}"
+                )
+            else:
+                self.is_open = False
+        return value
+
+
+class FixedCondition(Site):
+    """An `and` or `or` that `why_fixed` refuses. The operand that decides it need not be reached."""
+
+    def __init__(self, source: Source, node: ast.expr, why: str, may_be_switch: bool) -> None:
+        super().__init__(source, node)
+        self._why = why
+        self._may_be_switch = may_be_switch
+
+    def is_reached(self, value: Any) -> Any:
+        if self.is_open and (
+            not self._may_be_switch or self._evidence.caller is Caller.TRUE_PROPERTY
+        ):
+            self._seen[0] = f"tests nothing: {self._why}"
+        return value
+
+
+def why_fixed(node: ast.BoolOp, *, is_condition: bool) -> tuple[str, bool] | None:
+    """Why its literals decide an `and` or `or`, and whether they may disable a handler on purpose."""
+    is_or = isinstance(node.op, ast.Or)
+    excluded: dict[str, str] = {}
+    for operand in node.values:
+        match operand:
+            case ast.Constant(bool(value)) if value is is_or:
+                return f"`{value}` decides it: remove that", True
+            case ast.Constant(str()) | ast.JoinedStr() if is_condition:
+                return (
+                    f"the text is always true. {_WHOLE_COMPARISON.capitalize()}; {_EXPLANATION}",
+                    False,
+                )
+            case ast.Constant(value) if is_condition and value and value is not True:
+                return f"`{value}` is always true: {_WHOLE_COMPARISON}", False
+            case ast.Compare(left, [ast.NotEq() | ast.IsNot()], [right]) if is_or and is_literal(
+                right
+            ):
+                subject, literal = ast.unparse(left), ast.unparse(right)
+                if excluded.setdefault(subject, literal) != literal:
+                    return f"it is always true: write `{subject} not in (...)`", False
+    return None
+
+
+def is_literal(node: ast.expr) -> bool:
+    """Whether it is a constant, a member such as `Role.LEADER`, or a collection of these."""
+    match node:
+        case ast.Constant() | ast.UnaryOp(operand=ast.Constant()):
+            return True
+        case ast.Tuple(items) | ast.List(items) | ast.Set(items):
+            return all(map(is_literal, items))
+        case ast.Attribute(ast.Name(owner), name):
+            return owner[0].isupper() and name.isupper()
+    return False
+
+
+class Statement(Site):
+    """A call whose result is discarded. It is closed by any result but a changed copy."""
+
+    def given(self, value: Any) -> Any:
+        """The receiver of the call, or its first argument."""
+        if self.is_open:
+            self._left = (*(self._left or ()), value)
+        return value
+
+    def discards(self, result: Any) -> Any:
+        if self.is_open:
+            given, self._left = self._left or (), None
+            # A call on a mutable object has an effect.
+            if result is None or any(type(each).__hash__ is None for each in given):
+                self.is_open = False
+            elif any(type(each) is type(result) and each is not result for each in given):
+                self._seen[0] = result
+        return result
+
+    def problem(self, known: KnownValues) -> str:
+        for result in self._seen.values():
+            if known.is_record(result) or isinstance(result, frozenset | tuple):
+                return DISCARDED_COPY
+        return ""
+
+
+def plain_members(collection: Collection[Any]) -> list[Any]:
+    """The members of a collection. Reading them does not count as a use of their order."""
+    token = STAND_INS.set(INACTIVE)
+    try:
+        return [*collection]
+    finally:
+        STAND_INS.reset(token)

@@ -1,0 +1,296 @@
+"""Replaces the sets in a repeated call by stand-ins, which iterate in the `Order` of that call.
+
+Rewritten code passes the value of each expression through `watched` or `constant`. Built-in code is not
+rewritten, but it gets its sets from such values, and returns them in such values or in an iterator.
+"""
+
+import gc
+import sys
+from collections.abc import Callable, Collection, Iterator
+from contextvars import ContextVar
+from copy import copy
+from functools import cache, cached_property, partial
+from operator import is_
+from types import FunctionType, GeneratorType, GenericAlias, MethodType
+from typing import Any
+
+from splitbrain.checks.confirmation.watch.orders import Order
+from splitbrain.host.undo import on_exit
+from splitbrain.spec.frozen_dict import FrozenDict
+from splitbrain.spec.ownership import BY_LOCATION, Owner
+from splitbrain.spec.values import PLAIN, Id, value_type
+
+#: The most values whose copies are kept from one call to the next.
+MAX_COPIES = 200_000
+_ATOMS = PLAIN | {Id, FunctionType}
+_CACHE = type(cache(len))
+
+type Replacer = Callable[[Any], Any] | None
+
+
+class _Replacers(dict[type, Replacer]):
+    """What replaces the instances of each class. None leaves them as they are."""
+
+    def __init__(self, find: Callable[[type], Replacer]) -> None:
+        self._find = find
+
+    def __missing__(self, cls: type) -> Replacer:
+        replacer = self[cls] = self._find(cls)
+        return replacer
+
+
+class Inactive:
+    """Replaces nothing. Another thread may run rewritten code, and a closure may outlive the calls."""
+
+    order: Order | None = None
+
+    def __init__(self) -> None:
+        self.replacers = _Replacers(lambda cls: None)
+
+    def copied(self, value: Any) -> Any:
+        return value
+
+
+INACTIVE = Inactive()
+STAND_INS: ContextVar[Inactive] = ContextVar("stand_ins", default=INACTIVE)
+
+
+def watched(value: Any) -> Any:
+    """The stand-in of a value that the call has computed, and whose parts have passed here before."""
+    replace = STAND_INS.get().replacers[type(value)]
+    return value if replace is None else replace(value)
+
+
+def constant(value: Any) -> Any:
+    """The stand-in of a value that may be older than the call."""
+    if type(value) in _ATOMS:
+        return value
+    return watched(STAND_INS.get().copied(value))
+
+
+class StandIns(Inactive):
+    """Makes the stand-ins, until the enclosing undo scope ends."""
+
+    def __init__(self, value_classes: Collection[type]) -> None:
+        self.replacers = _Replacers(self._replacer)
+        self._value_classes = {*value_classes, FrozenDict}
+        #: By `id()`: a value, which keeps that id in use, and its copy.
+        self._copies: dict[int, tuple[Any, Any]] = {}
+        self._sets: dict[int, tuple[Any, Any]] = {}
+        #: For each cache that the calls use, the function that empties it.
+        self._caches: dict[Any, Callable[[], None]] = {}
+        #: Whether a cache has been found, which may have answered the latest call.
+        self.has_new_cache = False
+        self._patched: list[tuple[type, str]] = []
+        on_exit(self._restore)
+
+    def _restore(self) -> None:
+        self.clear_caches()
+        for cls, name in self._patched:
+            if name in vars(cls):
+                delattr(cls, name)
+
+    def clear_caches(self) -> None:
+        """Forget every result that may depend on an order."""
+        self.has_new_cache = False
+        for clear in self._caches.values():
+            clear()
+
+    def release_values(self) -> None:
+        """Between two calls, free the values of earlier ones."""
+        self._sets.clear()
+        if len(self._copies) > MAX_COPIES:
+            self._copies.clear()
+
+    def _replacer(self, cls: type) -> Replacer:
+        if cls in _STAND_IN_CLASSES:
+            return self._set
+        if cls is type:
+            return lambda value: _STAND_IN_CLASSES.get(value, value)
+        if cls is GenericAlias:
+            return lambda value: _STAND_IN_CLASSES.get(value.__origin__, value)
+        if cls is _CACHE or cls is MethodType:
+            return self._noting_cache
+        is_built_in = cls.__module__ in ("builtins", "itertools")
+        if is_built_in and issubclass(cls, Iterator) and cls is not GeneratorType:
+            return partial(_Items, watched)
+        self._examine_class(cls)
+        return None
+
+    def _set(self, plain: Any) -> Any:
+        """A set has one stand-in, so `is` and mutation keep their meaning."""
+        if id(plain) not in self._sets:
+            self._sets[id(plain)] = plain, _STAND_IN_CLASSES[type(plain)](plain)
+        stand_in = self._sets[id(plain)][1]
+        if type(plain) is set:
+            stand_in.original = plain
+            _assign(stand_in, plain)
+        return stand_in
+
+    def _noting_cache(self, function: Any) -> Any:
+        found = getattr(function, "__func__", function)
+        if type(found) is _CACHE and not is_trusted(str(found.__module__)):
+            self._add_cache(found, found.cache_clear)
+        return function
+
+    def _add_cache(self, key: Any, clear: Callable[[], None]) -> None:
+        if key not in self._caches:
+            self._caches[key] = clear
+            self.has_new_cache = True
+
+    def _examine_class(self, cls: Any) -> None:
+        """Let a subclass of a set follow the order, and find the caches that run without a name."""
+        for plain in _STAND_IN_CLASSES:
+            for name in ("__iter__", "pop"):
+                if getattr(cls, name, None) is getattr(plain, name, ...):
+                    self._patched.append((cls, name))
+                    setattr(cls, name, getattr(_STAND_IN_CLASSES[plain], name))
+        for base in cls.__mro__:
+            if not is_trusted(str(base.__module__)):
+                members = [*vars(base).values()]
+                for member in (*members, *gc.get_referents(*members)):
+                    if type(member) is _CACHE:
+                        self._noting_cache(member)
+
+    def copied(self, value: Any) -> Any:
+        """An equal value in which no plain set has an order. It shares all other parts."""
+        if type(value) in _ATOMS:
+            return value
+        known = self._copies.get(id(value))
+        if known is None:
+            # A list may contain itself.
+            self._copies[id(value)] = value, value
+            made = self._copy(value)
+            self._copies[id(made)] = made, made
+            known = self._copies[id(value)] = value, made
+        return known[1]
+
+    def _copy(self, value: Any) -> Any:
+        cls = type(value)
+        replace = self.replacers[cls]
+        if cls is frozenset:
+            members = [*map(self.copied, value)]
+            is_orderless = len(members) < 2 and all(map(is_, members, value))
+            return value if is_orderless else _FrozenSet(members)
+        if cls is set and not _ATOMS.issuperset(map(type, value)):
+            return _Set(map(self.copied, value))
+        if replace and not isinstance(value, Iterator):
+            return replace(value)
+        if issubclass(cls, dict):
+            return self._rebuilt(value, [*value.items()], partial(_with_items, value))
+        if cls is list:
+            return self._rebuilt(value, value, list)
+        if cls in self._value_classes or issubclass(cls, tuple):
+            _, parts_of, build = value_type(cls)
+            if parts_of:
+                return self._rebuilt(value, [*parts_of(value)], build)
+        return value
+
+    def _rebuilt(self, value: Any, parts: list[Any], build: Callable[[list[Any]], Any]) -> Any:
+        copies = [*map(self.copied, parts)]
+        if _has_cached_property(type(value)):
+            self._add_cache(cached_property, self._copies.clear)
+        elif all(map(is_, copies, parts)):
+            return value
+        return build(copies)
+
+
+@cache
+def is_trusted(module: str) -> bool:
+    """Whether the results of a module's functions depend on no order but that of their arguments."""
+    is_shipped_property = module.startswith("splitbrain.properties")
+    return is_shipped_property or BY_LOCATION.owner(module) in (Owner.STANDARD, Owner.ENGINE)
+
+
+@cache
+def _has_cached_property(cls: Any) -> bool:
+    """attrs turns a cached property of a class with slots into `__getattr__`."""
+    members = (member for base in cls.__mro__ for member in vars(base).values())
+    return hasattr(cls, "__getattr__") or any(type(each) is cached_property for each in members)
+
+
+def _with_items(mapping: Any, items: list[Any]) -> Any:
+    other = copy(mapping)
+    other.clear()
+    for key, value in items:
+        other[key] = value
+    return other
+
+
+class _Items(map):  # type: ignore[type-arg]
+    """The items of a built-in iterator, which may be sets that built-in code has made."""
+
+
+class _StandInClass(type):
+    """Makes a stand-in's class accept all that the plain class accepts."""
+
+    def __instancecheck__(cls, value: Any) -> bool:
+        return cls.__subclasscheck__(type(value))
+
+    def __subclasscheck__(cls, other: type) -> bool:
+        return type.__subclasscheck__(vars(cls).get("stands_for", cls), other)
+
+
+def _iterate(self: Any) -> Iterator[Any]:
+    plain: Any = set if isinstance(self, set) else frozenset
+    members = [*plain.__iter__(self)]
+    order = STAND_INS.get().order
+    if order is None or len(members) < 2:
+        return iter(members)
+    reader = sys._getframe(1)
+    # Interning and comparing values does not depend on the order.
+    if reader.f_globals.get("__name__") == Id.__module__:
+        return iter(members)
+    order.readers.add((reader.f_code.co_name, reader.f_lasti))
+    return iter(order.arranged(members))
+
+
+class _FrozenSet(frozenset[Any], metaclass=_StandInClass):
+    __slots__ = ()
+    stands_for = frozenset
+    __class__ = property(lambda self: frozenset)  # type: ignore[assignment]
+    __iter__ = _iterate
+
+    def __repr__(self) -> str:
+        return f"frozenset({{{', '.join(map(repr, self))}}})" if self else "frozenset()"
+
+
+class _Set(set[Any], metaclass=_StandInClass):
+    stands_for = set
+    __class__ = property(lambda self: set)  # type: ignore[assignment]
+    __iter__ = _iterate
+    #: The plain set that other code may hold, and that gets every change.
+    original: set[Any] | None = None
+
+    def __repr__(self) -> str:
+        return f"{{{', '.join(map(repr, self))}}}" if self else "set()"
+
+    def pop(self) -> Any:
+        for member in self:
+            self.remove(member)
+            return member
+        return set.pop(self)
+
+
+def _assign(target: set[Any], source: set[Any]) -> None:
+    if target != source:
+        set.clear(target)
+        set.update(target, source)
+
+
+def _writing_through(method: Callable[..., Any]) -> Callable[..., Any]:
+    def call(self: Any, *arguments: Any) -> Any:
+        result = method(self, *arguments)
+        if (original := getattr(self, "original", None)) is not None:
+            _assign(original, self)
+        return result
+
+    return call
+
+
+for _name in vars(set).keys() - vars(frozenset).keys() - {"__init__", "pop"}:
+    setattr(_Set, _name, _writing_through(getattr(set, _name)))
+
+_STAND_IN_CLASSES: dict[Any, Any] = {frozenset: _FrozenSet, set: _Set}
+for _plain, _cls in _STAND_IN_CLASSES.items():
+    _cls.__name__ = _plain.__name__
