@@ -12,6 +12,7 @@ from typing import Any
 import attrs
 
 from splitbrain.loading.source import tree_of, value_of
+from splitbrain.spec.inspection.annotations import parts_of
 from splitbrain.spec.protocol import Handler, Protocol, Send, to
 
 #: The message classes that an expression may be, or contain.
@@ -34,7 +35,7 @@ def _holders(classes: list[Any], function: Any, messages: tuple[type, ...]) -> d
     for cls in (*classes, *getattr(function, "__globals__", {}).values()):
         if issubclass(type(cls), type) and attrs.has(cls):
             for field in attrs.fields(cls):
-                words = re.findall(r"\w+", str(field.type))
+                words = re.findall(r"\w+", str([*parts_of(field.type)]))
                 named = {message for message in messages if message.__name__ in words}
                 found[field.name] = found.get(field.name, _NONE) | named
     return found

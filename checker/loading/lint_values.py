@@ -5,7 +5,7 @@ import dataclasses
 import sys
 from collections import deque
 from collections.abc import Iterable, Iterator
-from typing import Any, get_args, get_origin
+from typing import Any, get_origin
 
 import attrs
 
@@ -15,7 +15,7 @@ from splitbrain.loading.source import own_nodes, returned, tree_of, value_of
 from splitbrain.spec.components import components
 from splitbrain.spec.dataclass_values import objections
 from splitbrain.spec.frozen_dict import FrozenDict
-from splitbrain.spec.inspection.annotations import own_annotations
+from splitbrain.spec.inspection.annotations import own_annotations, parts_of
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import field_problem, has_fields, is_dataclass, is_value_class, remedy
 
@@ -144,10 +144,6 @@ def _named_classes(annotation: Any, owner: type) -> Iterator[type]:
             annotation = eval(annotation, vars(sys.modules[owner.__module__]))
         except Exception:
             return  # The annotation may use names that exist only for type checkers.
-    cls = get_origin(annotation) or annotation
-    if isinstance(cls, type):
-        yield cls
-    for argument in get_args(annotation):
-        # The strings of a Literal are not code.
-        if not isinstance(argument, str):
-            yield from _named_classes(argument, owner)
+    for part in parts_of(annotation):
+        if isinstance(cls := get_origin(part) or part, type):
+            yield cls

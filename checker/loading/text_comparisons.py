@@ -15,7 +15,7 @@ from typing import Any
 import attrs
 
 from splitbrain.loading.literal_comparisons import ADVICE
-from splitbrain.spec.inspection.annotations import own_annotations
+from splitbrain.spec.inspection.annotations import own_annotations, parts_of
 from splitbrain.spec.values import Id
 
 _Pair = tuple[Enum | Id, str]
@@ -127,7 +127,7 @@ def names_beside_text(classes: Iterable[type]) -> frozenset[str]:
     names = set[str]()
     for cls in classes:
         for annotation in _annotations(cls):
-            words = set(re.findall(r"\w+", str(annotation)))
+            words = set(re.findall(r"\w+", str([*parts_of(annotation)])))
             if words & {"str", "Literal"}:
                 names |= words
     return frozenset(names)

@@ -3,6 +3,7 @@
 import inspect
 import linecache
 import re
+from annotationlib import Format
 from contextlib import suppress
 from enum import Enum
 from functools import cache, lru_cache
@@ -11,7 +12,6 @@ from typing import (
     Annotated,
     Any,
     Literal,
-    TypeAliasType,
     Union,
     get_args,
     get_origin,
@@ -21,6 +21,7 @@ from typing import (
 import attrs
 
 from splitbrain.errors import ModelError, UsageError, did_you_mean
+from splitbrain.spec.inspection.annotations import unaliased
 from splitbrain.spec.inspection.locations import class_location
 from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.protocol import BODY, BOUND, SETTING, AtLeast, Protocol
@@ -91,6 +92,7 @@ def parameters_of(protocol: type[Protocol]) -> tuple[Parameter, ...]:
 def _parameters_of(protocol: type[Protocol]) -> tuple[Parameter, ...]:
     try:
         hints = get_type_hints(protocol, include_extras=True)
+        hints = {name: unaliased(hint, Format.VALUE) for name, hint in hints.items()}
     except NameError as error:
         raise ModelError(
             f"{class_location(protocol)}: cannot resolve the type of a parameter: {error}"
@@ -99,8 +101,6 @@ def _parameters_of(protocol: type[Protocol]) -> tuple[Parameter, ...]:
     # A model that overrides `nodes` usually omits `AtLeast`.
     least = {"nodes": 1}
     for name, hint in hints.items():
-        while isinstance(hint, TypeAliasType):
-            hints[name] = hint = hint.__value__
         if get_origin(hint) is Annotated:
             hints[name] = hint.__origin__
             for bound in hint.__metadata__:

@@ -18,6 +18,7 @@ from typing import (
     Generic,
     Literal,
     NamedTuple,
+    TypeAliasType,
     TypeVar,
     Union,
     get_args,
@@ -42,7 +43,7 @@ from splitbrain.spec.events import (
     Trust,
 )
 from splitbrain.spec.fairness import Condition
-from splitbrain.spec.inspection.annotations import own_annotations, signature_of
+from splitbrain.spec.inspection.annotations import own_annotations, signature_of, unaliased
 from splitbrain.spec.inspection.class_members import ClassMembers
 from splitbrain.spec.options import refuse_options
 from splitbrain.spec.roles import Roles, named, overlap, roles_of
@@ -336,11 +337,12 @@ _BEFALLING: dict[type, Kind] = {
 
 
 def _event_classes(events: Iterable[Any]) -> Iterator[Any]:
-    for event in events:
+    for event in map(unaliased, events):
         if type(event) in (list, tuple):
             yield from _event_classes(event)
         elif get_origin(event) in (Union, UnionType):
-            yield from get_args(event)
+            # Two aliases may share a member.
+            yield from dict.fromkeys(_event_classes(get_args(event)))
         else:
             yield event
 
@@ -349,10 +351,10 @@ def _annotated_message(method: Callable[..., Any]) -> Any:
     """The annotation of the message of a method under a bare `@upon`."""
     names = [*signature_of(method).parameters]
     with suppress(LookupError, NameError):
-        annotation = own_annotations(method)[names[2]]
+        annotation = unaliased(own_annotations(method)[names[2]])
         annotation = getattr(annotation, "__forward_arg__", annotation)
         if isinstance(annotation, str):
-            annotation = eval(annotation, method.__globals__)
+            annotation = unaliased(eval(annotation, method.__globals__))
         # An Id is the peer of an event such as Suspect.
         if annotation not in (Any, object, Id):
             return annotation
@@ -363,7 +365,7 @@ def _annotated_message(method: Callable[..., Any]) -> Any:
 
 @overload
 def upon(
-    *events: type | UnionType | Sequence[type],
+    *events: type | UnionType | TypeAliasType | Sequence[type],
     anonymous: bool = False,
     fairness: Fair = "weak",
     link: Link | None = None,
@@ -386,7 +388,7 @@ def upon(
 
     If the handler omits `src`, states that differ only in the message's sender are merged, unless
     the network has partitions or is FIFO, or a property reads messages. A bare `@upon` takes the
-    class from the annotation of `msg`.
+    class from the annotation of `msg`, which may be a union or a `type` alias.
 
     Args:
         *events: The classes of the messages. These events are accepted too, each with its own

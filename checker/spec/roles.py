@@ -1,13 +1,12 @@
 """Roles: `def vote(self, s: Sentinel)` applies only to nodes whose local state is a `Sentinel`."""
 
 import inspect
-from annotationlib import Format, call_evaluate_function
 from functools import cache
 from types import UnionType
-from typing import Any, TypeAliasType, TypeVar, Union, get_args, get_origin
+from typing import Any, TypeVar, Union, get_args, get_origin
 
 from splitbrain.errors import ModelError
-from splitbrain.spec.inspection.annotations import signature_of
+from splitbrain.spec.inspection.annotations import signature_of, unaliased
 from splitbrain.spec.values import has_fields
 
 #: Classes of local states; () means all.
@@ -82,8 +81,7 @@ def _classes(annotation: Any, names: dict[str, Any]) -> Roles | None:
             annotation = eval(annotation, names)
         except Exception:
             return None
-    if isinstance(annotation, TypeAliasType):
-        return _classes(call_evaluate_function(annotation.evaluate_value, Format.FORWARDREF), names)
+    annotation = unaliased(annotation)
     if annotation is Any or annotation is object:
         return ()
     if isinstance(annotation, TypeVar):

@@ -1,13 +1,15 @@
 """Compares the annotated view classes of a model with those that its properties need."""
 
 import inspect
+from annotationlib import ForwardRef
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache
-from typing import Any, get_args
+from typing import Any
 
 import attrs
 
 from splitbrain.errors import ModelError, did_you_mean
+from splitbrain.spec.inspection.annotations import parts_of
 from splitbrain.spec.locality import is_shipped_function
 from splitbrain.spec.properties import Property, folds_of
 from splitbrain.spec.protocol import Protocol
@@ -97,11 +99,7 @@ def classes_in(function: Callable[..., Any], place: int | None = None) -> tuple[
         return ()  # The annotation may use names that exist only for type checkers.
     named = [parameter.annotation for parameter in signature.parameters.values()]
     named = [signature.return_annotation] if place is None else named[place : place + 1]
-    return tuple(cls for annotation in named for cls in _named_in(annotation))
-
-
-def _named_in(annotation: Any) -> Iterator[type]:
-    if isinstance(annotation, type) and (is_record(annotation) or attrs.has(annotation)):
-        yield annotation
-    for part in get_args(annotation):
-        yield from _named_in(part)
+    parts = [part for annotation in named for part in parts_of(annotation)]
+    if any(isinstance(part, ForwardRef) for part in parts):
+        return ()  # So may an alias, and then its classes are not all known.
+    return tuple(p for p in parts if isinstance(p, type) and (is_record(p) or attrs.has(p)))
