@@ -30,6 +30,7 @@ import attrs
 
 from splitbrain.errors import ModelError, is_engine
 from splitbrain.spec.derived import DerivedFromIds, is_plain_form
+from splitbrain.spec.inspection.annotations import signature_of
 
 _DURABLE = "splitbrain_durable"
 #: Declares a field of a dataclass `durable`, as in `term: int = field(default=0, metadata=DURABLE)`.
@@ -313,11 +314,22 @@ def _keys(values: Iterable[Any]) -> tuple[tuple[Any, ...], ...]:
 
 
 def _no_value(value: Any) -> NoReturn:
+    if call := _constructor_call(value):
+        raise ModelError(f"{value.__name__} is a class, not an instance: write {call}")
     if is_dataclass(type(value)):
         raise ModelError(remedy(type(value)))
     raise ModelError(
         f"{value!r} of type {type(value).__name__} cannot be part of a state: {remedy(type(value))}"
     )
+
+
+def _constructor_call(value: Any) -> str:
+    """A call such as `Vote(term=...)` if the value is itself a class with fields, or else ""."""
+    if not (isinstance(value, type) and (has_fields(value) or hasattr(value, "_fields"))):
+        return ""
+    parameters = signature_of(value).parameters.values()
+    required = [f"{each.name}=..." for each in parameters if each.default is each.empty]
+    return f"{value.__name__}({', '.join(required)})"
 
 
 def remedy(cls: type) -> str:
@@ -357,7 +369,9 @@ def _field_problems(value: Any, field: tuple[str, str] | None = None) -> Iterato
     """
     cls = value.__class__
     key, parts, _ = value_type(cls)
-    if key is _no_value and field:
+    if field and (call := _constructor_call(value)):
+        yield f"{'.'.join(field)} holds a class, not an instance: write {call}"
+    elif key is _no_value and field:
         yield field_problem(*field, cls)
     elif names := parts and (_fields(cls) or getattr(cls, "_fields", None)):
         for name in names:

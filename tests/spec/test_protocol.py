@@ -8,7 +8,20 @@ from typing import Any, ClassVar, NamedTuple
 import pytest
 from attrs import evolve, field, frozen
 
-from splitbrain import Id, Outcome, Outcomes, Protocol, Send, Suspect, poll, timeout, to, upon
+from splitbrain import (
+    Cluster,
+    Envelope,
+    Id,
+    Outcome,
+    Outcomes,
+    Protocol,
+    Send,
+    Suspect,
+    poll,
+    timeout,
+    to,
+    upon,
+)
 from splitbrain.errors import ModelError
 from splitbrain.spec.properties import invariant
 from splitbrain.spec.protocol import handlers
@@ -129,6 +142,36 @@ def test_a_message_of_an_unsupported_type() -> None:
     message = said(Model())
     assert "Model.send returned a value that cannot be part of a state" in message
     assert "Note.number holds a dict: use splitbrain.FrozenDict" in message
+
+
+@frozen
+class Vote:
+    pass
+
+
+@frozen
+class SendsClass(Broken):
+    @timeout()
+    def send(self, s: Local) -> Outcomes:
+        return Outcome(s, to(self.others(s), Vote))
+
+
+@frozen
+class StartsWithClass(Broken):
+    def clusters(self) -> Any:
+        yield Cluster([Local(N1), Local(N2)], [Envelope(N1, N2, Vote)])
+
+
+@frozen
+class RepliesWithClass(Broken):
+    @poll(reply=lambda self, s: Vote)
+    def ask(self, s: Local, replies: Any) -> Outcomes:
+        return Outcome(s)
+
+
+@pytest.mark.parametrize("model", [SendsClass, StartsWithClass, RepliesWithClass])
+def test_the_class_of_a_message_in_place_of_an_instance(model: type[Broken]) -> None:
+    assert "Vote is a class, not an instance: write Vote()" in said(model())
 
 
 def test_a_handler_that_raises() -> None:

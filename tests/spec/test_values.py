@@ -253,6 +253,8 @@ class Mutable:
         (1.5, "1.5 of type float cannot be part of a state: use an int"),
         (Pair(1, (2.5,)), "Pair.right holds a float: use an int"),
         (Mutable(1), "of type Mutable cannot be part of a state: use None, bool"),
+        (Pair, "Pair is a class, not an instance: write Pair(left=..., right=...)"),
+        (Pair(1, Mutable), "Pair.right holds a class, not an instance: write Mutable(x=...)"),
     ],
 )
 def test_an_invalid_value_is_refused_with_its_type(value: Any, said: str) -> None:
