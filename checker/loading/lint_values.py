@@ -16,6 +16,7 @@ from splitbrain.spec.components import components
 from splitbrain.spec.dataclass_values import objections
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.inspection.annotations import own_annotations, parts_of
+from splitbrain.spec.misplaced_durability import misplaced_durables
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import field_problem, has_fields, is_dataclass, is_value_class, remedy
 
@@ -96,8 +97,9 @@ def _returned_classes(protocol: type[Protocol], name: str) -> Iterator[type]:
 
 def _class_errors(cls: type) -> Iterator[LintFinding]:
     if is_value_class(cls):
-        return
-    if is_dataclass(cls):
+        for member, text in misplaced_durables(cls):
+            yield finding_in(cls, member, "value", text)
+    elif is_dataclass(cls):
         for member, text in objections(cls):
             yield finding_in(cls, member, "value", text)
     else:

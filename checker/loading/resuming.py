@@ -21,6 +21,7 @@ from splitbrain.loading.lock_files import guarding
 from splitbrain.loading.offline import Refused
 from splitbrain.spec.inspection.locations import has_location
 from splitbrain.spec.inspection.missing_imports import import_advice
+from splitbrain.spec.misplaced_durability import durable_problem, mentions_durable
 from splitbrain.spec.values import field_problem
 
 
@@ -85,6 +86,8 @@ class Resumed:
         lines = [line for _, line in _frames(self._path, error)] or [statement.lineno]
         if isinstance(statement, ast.ClassDef) and self._drop_mutable_default(statement, error):
             return self._execute(statement)
+        if isinstance(statement, ast.ClassDef) and self._drop_misplaced_durable(statement):
+            return self._execute(statement)
         is_consequence = isinstance(error, NameError) and error.name in self._missing
         if not is_consequence:
             self.errors.append(self._message(lines[-1], error))
@@ -110,6 +113,22 @@ class Resumed:
                 and ast.unparse(member.target) == match[2]
             ):
                 text = field_problem(definition.name, match[2], getattr(builtins, match[1]))
+                self.errors.append(f"{self._path}:{member.lineno}: {text}")
+                _remove(definition, member)
+                return True
+        return False
+
+    def _drop_misplaced_durable(self, definition: ast.ClassDef) -> bool:
+        """Report `term: durable(0)`, which lacks a default and so cannot follow a field with one."""
+        in_dataclass = any("dataclass" in ast.unparse(each) for each in definition.decorator_list)
+        for member in definition.body:
+            if (
+                isinstance(member, ast.AnnAssign)
+                and member.value is None
+                and mentions_durable(ast.unparse(member.annotation), vars(self.module))
+            ):
+                path = f"{definition.name}.{ast.unparse(member.target)}"
+                text = durable_problem(path, in_dataclass=in_dataclass)
                 self.errors.append(f"{self._path}:{member.lineno}: {text}")
                 _remove(definition, member)
                 return True

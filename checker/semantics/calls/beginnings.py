@@ -17,6 +17,7 @@ from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.calls.nested_durability import check_nested_durability, durable_names
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.added_fields import extended
+from splitbrain.spec.misplaced_durability import check_durable_annotations
 from splitbrain.spec.protocol import Cluster, Envelope, Protocol
 from splitbrain.spec.values import Exact, Id, Interned, has_fields, order_key, volatile_fields
 
@@ -126,7 +127,7 @@ class Beginnings:
             for e in cluster.messages
         ]
         return Cluster(
-            [accept(method, states[id], self._value) for id in self._ids],
+            [self._accepted(method, states[id]) for id in self._ids],
             [accept(method, envelope, self._value) for envelope in anonymous],
         )
 
@@ -154,7 +155,12 @@ class Beginnings:
                     f"{place(start)}: {start.__name__}({id}) must return a local state whose"
                     f" field `id` is {id}, not {local!r}"
                 )
-        return tuple(accept(start, local, self._value) for local in locals_)
+        return tuple(self._accepted(start, local) for local in locals_)
+
+    def _accepted(self, method: Callable[..., Any], local: Any) -> Any:
+        """An initial local state, interned."""
+        check_durable_annotations(local.__class__)
+        return accept(method, local, self._value)
 
     def fresh(self, local: Any) -> Any:
         """The local state from which a crash takes the values of volatile fields.
@@ -187,6 +193,8 @@ class Beginnings:
         """Most models have none, and their crashes need not search every local state."""
         classes = self._value.classes
         if len(classes) != self._class_count:
+            for cls in classes:
+                check_durable_annotations(cls)
             # A process may keep a copy of a peer's whole state, whose declarations are the peer's.
             roles = {type(local) for local in self.locals()}
             roles.update(type(local) for states in self.shared() for local in states)
