@@ -328,6 +328,7 @@ def test_a_failure_is_shown_written_and_replayed(
     ring = write_model(tmp_path, *changes)
     schedule = tmp_path / "x.trace"
     assert command("check", ring, "--out", stored, "--out", picture, "--out", schedule) == 75
+    assert command.out.count(what.removeprefix("property ")) == 1
     assert what in command.out
     assert f"shortest trace to an error in the model: {steps} steps" in command.out
     assert "raised" in picture.read_text()
@@ -349,6 +350,15 @@ def test_a_failure_is_shown_written_and_replayed(
         for file in (stored, schedule):
             assert command("replay", file, "--model", write_model(tmp_path)) == 30
             assert "the model does not fail at this step" in command.out
+
+
+@pytest.mark.parametrize("option", ["--verbose", "--deep"])
+def test_an_error_is_printed_once(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path, option: str
+) -> None:
+    command = Command(capsys)
+    assert command("check", write_model(tmp_path, LATE), option) == 75
+    assert command.out.count("AssertionError") == 1
 
 
 def test_json_reports_a_failure_like_any_error(

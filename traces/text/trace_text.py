@@ -6,6 +6,7 @@ Where there is not, they stand one below the other (`splitbrain.traces.text.step
 
 from collections.abc import Iterator
 
+from attrs import evolve
 from rich.console import Console, ConsoleOptions, Group, RenderableType, RenderResult
 from rich.padding import Padding
 from rich.table import Table
@@ -54,6 +55,9 @@ class StepListing:
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         told = story(self._trace)
+        if told.failure:
+            # The error is printed once, below the steps.
+            told = story(_with_last_note(self._trace, "fails"))
         width = options.max_width
         if self._trace.timeline:
             yield timeline_table(self._trace.timeline)
@@ -96,6 +100,12 @@ def whole_trace(trace: Trace) -> RenderableType:
 def trace_text(trace: Trace) -> str:
     """Everything that a trace tells, as plain text."""
     return plain_text(whole_trace(trace))
+
+
+def _with_last_note(trace: Trace, note: str) -> Trace:
+    *steps, last = trace.steps
+    assert last.action
+    return evolve(trace, steps=(*steps, evolve(last, action=evolve(last.action, note=note))))
 
 
 def _outline(told: Story, width: int) -> Text:
@@ -171,6 +181,12 @@ def _recovery(told: Story) -> Iterator[RenderableType]:
 def _end(told: Story) -> Iterator[Text]:
     """Why the last state decides the property, and since when it is as it is."""
     last = told.rows - 1
+    if told.property == MODEL_ERROR:
+        # The error comes last, because a report continues it with the arguments of the call.
+        yield from _lasting(told)
+        why = f": {told.reason}" if told.reason else ""
+        yield Text.assemble((f"the model fails after step {last}", "bold red"), (why, "red"))
+        return
     if told.trap is not None:
         yield Text.assemble((f"{told.property} ", "bold red"), (f"is {told.ending()}", "red"))
         if told.reason:
@@ -178,11 +194,9 @@ def _end(told: Story) -> Iterator[Text]:
     elif told.ends == "reached":
         yield Text(f"{told.property} is reached after step {last}", style="bold")
     elif told.ends == "violated":
-        failed = told.property == MODEL_ERROR
-        what = "the model fails" if failed else f"{told.property} is violated"
         why = f": {told.reason}" if told.reason else ""
         when = "" if told.recovery else f" after step {last}"
-        yield Text.assemble((what + when, "bold red"), (why, "red"))
+        yield Text.assemble((f"{told.property} is violated{when}", "bold red"), (why, "red"))
     yield from _lasting(told)
 
 

@@ -208,7 +208,8 @@ def _print_finding(console: Console, table: Table, finding: DeepFinding) -> None
     label = (f"\n{result_word(grade)}: ", style)
     text = f"{table.failure_text(finding)}. {finding.limit or finding.doubt}".strip()
     console.print(Text.assemble(label, printable(text)))
-    if finding.is_error:
+    # Only a known limit has no trace, which ends with the error.
+    if finding.is_error and finding.limit:
         console.print(
             Text(f"  {printable(finding.result.reason.partition(chr(10))[0])}"), soft_wrap=True
         )

@@ -179,8 +179,9 @@ def _verdict_table(report: Report, results: list[Result], names: Mapping[str, st
             f"[bold]{result.property.name}[/]",
             escape(result.property.sentence),
         )
-        # The stop reason is the same for all undecided properties, and is printed once below.
-        if result.reason and result.reason != str(stopped):
+        # The stop reason is printed once below, and an error at the end of its trace.
+        is_told_below = result.property.kind == "error" and name not in similar
+        if result.reason and result.reason != str(stopped) and not is_told_below:
             table.add_row(
                 "",
                 "",
