@@ -40,7 +40,7 @@ class Comparison(Site):
         super().__init__(source, node)
         self._whole = whole
         self._has_literal_members = is_literal(right) and hasattr(right, "elts")
-        self._is_direct = all(isinstance(x, ast.Attribute) or is_literal(x) for x in (left, right))
+        self._sides = left, right
 
     def reset(self, evidence: Evidence | None) -> None:
         super().reset(evidence)
@@ -162,15 +162,15 @@ class Comparison(Site):
 
     @cached_property
     def _as_written(self) -> Written:
-        return Written.of(self._written(self.node), self._written(self._whole), self._is_direct)
+        sides = [*map(self._written, self._sides)]
+        return Written.of(self._written(self.node), self._written(self._whole), sides)
 
 
 class Pattern(Comparison):
-    """A value in a `case`. Its `probe` is a further alternative, which sees the subject but never fits."""
+    """A value in a `case`. Its `probe` is an alternative that sees the subject, but never fits."""
 
     def __init__(self, source: Source, node: ast.expr) -> None:
         super().__init__(source, node, node, node, node)
-        self._is_direct = False
         self.probe = _Probe(self)
 
 

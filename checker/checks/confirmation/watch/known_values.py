@@ -4,24 +4,22 @@ import ast
 import linecache
 import re
 import sys
+from annotationlib import ForwardRef
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from enum import Enum
-from functools import cached_property
-from types import NoneType
-from typing import Any, Literal, TypeVar, get_args, get_origin, get_type_hints
+from functools import cached_property, lru_cache
+from typing import Any, TypeVar, get_origin, get_type_hints, is_protocol, is_typeddict
 
 import attrs
 
 from splitbrain.search.sources import model_files
 from splitbrain.semantics.system import System
 from splitbrain.spec.frozen_dict import FrozenDict
+from splitbrain.spec.inspection.annotations import parts_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id, is_record, value_type
-
-#: The levels of an annotation that are read. An alias may refer to itself.
-_ANNOTATION_DEPTH = 8
 
 
 class KnownValues:
@@ -34,9 +32,8 @@ class KnownValues:
         self.has_all_code = systems[0].subject.is_pure
 
     def is_record(self, value: Any) -> bool:
-        cls = type(value)
-        is_known = any(cls in system.model_cache.value.classes for system in self._systems)
-        return (is_known and is_record(cls)) or (attrs.has(cls) and is_record(cls))
+        # A dataclass in a state has been adopted by attrs.
+        return attrs.has(type(value)) and is_record(type(value))
 
     @cached_property
     def _contents(self) -> dict[tuple[type, str], dict[int, Any]]:
@@ -50,35 +47,24 @@ class KnownValues:
                 continue
             contents[field][id(value)] = value
             cls = type(value)
-            if parts_of := value_type(cls).parts:
+            if parts := value_type(cls).parts:
                 names = _field_names(cls)
                 fields = [(cls, name) for name in names] or [field] * len(value)
-                waiting += zip(fields, parts_of(value), strict=False)
+                waiting += zip(fields, parts(value), strict=False)
         return contents
 
+    def fields(self, names: Collection[str] | None = None) -> list[set[type]]:
+        """For each field with one of these names, or for all, the classes that it may hold."""
+        return [each for name, each in self._field_classes if names is None or name in names]
+
     @cached_property
-    def fields(self) -> dict[str, set[type]]:
-        """By its name, the classes that a field may hold at any depth. `object` stands for all."""
-        fields = defaultdict(set)
-        for (cls, name), values in self._contents.items():
-            if name:
-                fields[name] |= {*map(type, values.values()), *_declared(cls, name)}
-        return fields
-
-    def mixes(self, first: type, second: type, names: Collection[str], *, otherwise: bool) -> bool:
-        """Whether a field with one of these names may hold values of both classes.
-
-        Args:
-            otherwise: If those fields hold neither, consider all fields.
-        """
-
-        def held(classes: set[type]) -> int:
-            return sum(any(issubclass(cls, each) for each in classes) for cls in (first, second))
-
-        counts = [held(self.fields[name]) for name in names if name in self.fields]
-        if otherwise and not any(counts):
-            counts = [*map(held, self.fields.values())]
-        return 2 in counts
+    def _field_classes(self) -> list[tuple[str, set[type]]]:
+        """They include the classes of all parts. `object` stands for any class."""
+        return [
+            (name, {*map(type, values.values()), *_declared(cls, name)})
+            for (cls, name), values in self._contents.items()
+            if name
+        ]
 
     def is_from_state(self, text: str) -> bool:
         """Whether a state has this text in any case, and no parameter of the model has it."""
@@ -92,14 +78,13 @@ class KnownValues:
         Args:
             like: A text with which it was compared. If the code has changed its case, no case counts.
         """
-        if text in self._state_texts or not re.search(r"[A-Za-z]", text):
+        texts = self._code_texts(_words(text.lower()))
+        if text in texts or not _words(text):
             return True
-        texts = self._state_texts | self._code_texts
+        texts |= self._state_texts
         if like and like not in self._state_texts:
             return text.lower() in map(str.lower, texts)
-        if text.isalpha():
-            return text in texts
-        return _words(text) <= _words(" ".join(texts))
+        return text in texts if text.isalpha() else _words(text) <= _words(" ".join(texts))
 
     @cached_property
     def _state_texts(self) -> set[str]:
@@ -108,16 +93,21 @@ class KnownValues:
             cls.__name__ for cls, _ in self._contents
         }
 
-    @cached_property
-    def _code_texts(self) -> set[str]:
+    def _code_texts(self, words: set[str]) -> set[str]:
+        """The texts in the constants of the model's modules, and in the files with one of these words."""
         texts = set[str]()
-        model = type(self._systems[0].protocol)
-        for module, file in model_files(model, self._properties).items():
+        for module, file in model_files(type(self._systems[0].protocol), self._properties).items():
             variables = vars(sys.modules[module])
             texts.update(_texts_in([variables[name] for name in variables if name[:2] != "__"]))
-            with suppress(SyntaxError, ValueError):
-                texts.update(_uncompared_texts(ast.parse("".join(linecache.getlines(file)))))
+            source = "".join(linecache.getlines(file))
+            if any(word in source.lower() for word in words):
+                texts |= _uncompared_texts(source)
         return texts
+
+
+def is_held(fields: Iterable[set[type]], *values: Any) -> bool:
+    """Whether one of these fields may hold all these values."""
+    return any(all(issubclass(type(x), (*classes,)) for x in values) for classes in fields)
 
 
 def _field_names(cls: Any) -> Sequence[str]:
@@ -132,24 +122,18 @@ def _field_names(cls: Any) -> Sequence[str]:
 
 def _declared(cls: type, name: str) -> Iterator[type]:
     try:
-        yield from _classes_in(get_type_hints(cls).get(name, Any), _ANNOTATION_DEPTH)
+        hint = get_type_hints(cls).get(name, Any)
     except Exception:
         # The annotation has a name that exists only for type checkers.
-        yield object
-
-
-def _classes_in(hint: Any, depth: int) -> Iterator[type]:
-    hint = getattr(hint, "__value__", hint)
-    origin = get_origin(hint) or hint
-    if origin is Literal:
-        yield from map(type, get_args(hint))
-        return
-    if origin is Any or isinstance(origin, TypeVar):
-        yield object
-    elif isinstance(origin, type) or origin is None:
-        yield origin or NoneType
-    for part in get_args(hint) if depth else ():
-        yield from _classes_in(part, depth - 1)
+        hint = Any
+    for part in parts_of(hint):
+        origin = get_origin(part) or part
+        if origin is Any or isinstance(origin, TypeVar | ForwardRef):
+            yield object
+        elif origin is None or isinstance(origin, int | str | Enum):
+            yield type(origin)  # It is a value of a Literal.
+        elif isinstance(origin, type) and not (is_protocol(origin) or is_typeddict(origin)):
+            yield origin
 
 
 def _texts_in(value: Any, depth: int = 4) -> Iterator[str]:
@@ -167,20 +151,24 @@ def _texts_in(value: Any, depth: int = 4) -> Iterator[str]:
             yield from _texts_in(part, depth - 1)
 
 
-def _uncompared_texts(tree: ast.AST) -> Iterator[str]:
+@lru_cache(maxsize=16)
+def _uncompared_texts(source: str) -> frozenset[str]:
     """The strings in some code, except docstrings and those that it only compares."""
+    texts = set()
     skipped = set[ast.AST]()
-    for node in ast.walk(tree):
-        match node:
-            case ast.Compare(left, _, others):
-                sides = [left, *others]
-                skipped.update(sides, *(getattr(side, "elts", ()) for side in sides))
-            case ast.Expr(value) | ast.MatchValue(value):
-                skipped.add(value)
-            case ast.Call(ast.Attribute(attr="count" | "get"), [sought, *_]):
-                skipped.add(sought)
-            case ast.Constant(str(text)) if node not in skipped:
-                yield text
+    with suppress(SyntaxError):
+        for node in ast.walk(ast.parse(source)):
+            match node:
+                case ast.Compare(left, _, others):
+                    sides = [left, *others]
+                    skipped.update(sides, *(getattr(side, "elts", ()) for side in sides))
+                case ast.Expr(value) | ast.MatchValue(value):
+                    skipped.add(value)
+                case ast.Call(ast.Attribute(attr="count" | "get"), [sought, *_]):
+                    skipped.add(sought)
+                case ast.Constant(str(text)) if node not in skipped:
+                    texts.add(text)
+    return frozenset(texts)
 
 
 def _words(text: str) -> set[str]:

@@ -6,14 +6,14 @@ a mistake unless the code may mix those kinds on purpose, as a field of the type
 
 import ast
 import re
-from collections.abc import Callable, Collection, Iterator, Mapping, Set
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence, Set
 from difflib import SequenceMatcher
 from enum import Enum
 from inspect import isroutine
 from typing import Any, NamedTuple
 
-from splitbrain.checks.confirmation.watch.known_values import KnownValues
-from splitbrain.checks.confirmation.watch.sites import why_uncalled
+from splitbrain.checks.confirmation.watch.known_values import KnownValues, is_held
+from splitbrain.checks.confirmation.watch.sites import is_literal, why_uncalled
 from splitbrain.spec.values import Id
 
 #: How similar a typing error is to its word at least.
@@ -21,7 +21,7 @@ _TYPO_SIMILARITY = 0.8
 #: For messages: the name of each kind, and what to write for it. The first class that fits counts.
 _KINDS: dict[Any, tuple[str, str]] = {
     Id: ("an id", "compare str(id) with a name such as 'n1', or id.number with a number"),
-    Enum: ("an enum", "compare it with a member"),
+    Enum: ("an enum", ""),
     list: ("a list", "write a tuple or a set, like the other value"),
     Set: ("a set", "write set() or {1, 2} for a set, and len() for its size"),
     Mapping: ("a mapping", "compare its .keys() or its .items()"),
@@ -42,17 +42,22 @@ class Written(NamedTuple):
     operands: frozenset[str]
     #: Whether it compares only attributes and literals, so that no operand is a default of the code.
     is_direct: bool
+    has_literal: bool
 
     @classmethod
-    def of(cls, node: ast.expr, whole: ast.expr, is_direct: bool) -> Written:
+    def of(cls, node: ast.expr, whole: ast.expr, sides: Sequence[ast.expr]) -> Written:
+        """sides: the two operands of `node`."""
         parts = [*ast.walk(node)]
-        fields = {part.attr for part in parts if isinstance(part, ast.Attribute)}
-        texts = {x.value for x in parts if isinstance(x, ast.Constant) and isinstance(x.value, str)}
+        constants = (part.value for part in parts if isinstance(part, ast.Constant))
         comparisons = (part for part in ast.walk(whole) if isinstance(part, ast.Compare))
-        sides = [side for each in comparisons for side in (each.left, *each.comparators)]
-        sides += [member for side in sides for member in getattr(side, "elts", ())]
+        operands = [side for each in comparisons for side in (each.left, *each.comparators)]
+        operands += [member for side in operands for member in getattr(side, "elts", ())]
         return cls(
-            frozenset(fields), frozenset(texts), frozenset(map(ast.unparse, sides)), is_direct
+            fields=frozenset(part.attr for part in parts if isinstance(part, ast.Attribute)),
+            texts=frozenset(each for each in constants if isinstance(each, str)),
+            operands=frozenset(map(ast.unparse, operands)),
+            is_direct=all(isinstance(x, ast.Attribute) or is_literal(x) for x in sides),
+            has_literal=any(map(is_literal, sides)),
         )
 
 
@@ -127,43 +132,50 @@ def _wrong_kind(
         if {*map(_source_of, meant)} <= written.operands:
             return ""  # The code accepts both spellings.
         is_text = any(isinstance(each, str) for each in meant)
-        if not is_text and known.mixes(type(left), type(right), written.fields, otherwise=False):
+        if not is_text and is_held(known.fields(written.fields), left, right):
             return ""
     elif is_partial or _may_be_mixed(left, right, written, known):
         return ""
-    advice = next(
-        (_KINDS[cls][1] for cls in _KINDS if any(isinstance(x, cls) for x in (left, right))), ""
-    )
-    if member := next((each for each in meant or () if isinstance(each, Enum)), None):
-        advice = f"{_KINDS[Enum][1]}, such as {_source_of(member)}"
     return (
         f"{_source_of(left)} is {_kind(left) or 'a record'}, and {_source_of(right)} is"
-        f" {_kind(right) or 'a record'}, so they differ: {advice or 'convert one of them'}"
+        f" {_kind(right) or 'a record'}, so they differ: {_advice(meant or (left, right), written)}"
     )
+
+
+def _advice(values: tuple[Any, Any], written: Written) -> str:
+    for member in (each for each in values if isinstance(each, Enum)):
+        if _source_of(member) in written.operands:
+            return "compare two members, or the .name or the .value of this one"
+        return f"compare it with a member, such as {_source_of(member)}"
+    fitting = (advice for cls, (_, advice) in _KINDS.items() for x in values if isinstance(x, cls))
+    return next(filter(None, fitting), "convert one of them")
 
 
 def _may_be_mixed(left: Any, right: Any, written: Written, known: KnownValues) -> bool:
-    if (
-        _is_collection(left)
-        and _is_collection(right)
-        and (written.is_direct or not (left and right))
-    ):
-        return known.mixes(type(left), type(right), written.fields, otherwise=False)
-    for value in (left, right):
-        if type(value) is str:
-            is_own_word = value in written.texts or not written.is_direct
-            if is_own_word and known.has_text(value):
+    """Whether the code may have values of both kinds in one place."""
+    fields = known.fields(written.fields)
+    if is_held(fields, left, right):
+        return True
+    others = [value for value in (left, right) if not is_held(fields, value)]
+    for value in others:
+        if type(value) is str and (value in written.texts or not written.is_direct):
+            if known.has_text(value):
                 return True
+            if value in written.texts:
+                return False
         elif not written.is_direct and _may_be_default(value, known):
             return True
-    return known.mixes(type(left), type(right), written.fields, otherwise=True)
+    if len(others) < 2:
+        return False
+    # Nothing is known about the origin of either value.
+    return not written.has_literal or is_held(known.fields(), left, right)
 
 
 def _may_be_default(value: Any, known: KnownValues) -> bool:
     """Whether a function may return it in place of a result, as it may return None."""
     if isinstance(value, Enum | bool) or known.is_record(value):
         return True
-    return value <= 0 if isinstance(value, int | float) else not value
+    return value <= 0 if isinstance(value, int | float) else value == ()
 
 
 def _is_collection(value: Any) -> bool:
@@ -206,7 +218,7 @@ def _wrong_text(
 
 
 def _is_misspelt(text: str, value: str, known: KnownValues) -> bool:
-    if not known.is_from_state(value) or known.has_text(text, like=value):
+    if known.has_text(text, like=value) or not known.is_from_state(value):
         return False
     if known.has_all_code:
         return True

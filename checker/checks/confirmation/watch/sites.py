@@ -164,7 +164,7 @@ class Condition(Site):
             return "it is no truth value: put it into all() or any()"
         is_symbol = isinstance(value, Id | Enum) and not isinstance(value, Flag | int)
         if is_symbol and self._is_field and self._decides:
-            classes = known.fields.get(str(self._name))
+            classes = set[type]().union(*known.fields([str(self._name)]))
             if classes and all(issubclass(each, Id | Enum) for each in classes):
                 return "compare it with a value"
         return ""
