@@ -8,6 +8,7 @@ from functools import cache
 from importlib import metadata
 from pathlib import Path
 from threading import Lock
+from types import ModuleType
 from typing import Any
 
 import pytest
@@ -153,8 +154,8 @@ def usable_kernels(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture(autouse=True, scope="session")
-def one_hash_seed() -> Iterator[None]:
-    """Start no processes with other seeds for each of many small models: see test_set_order.py."""
+def no_workers() -> Iterator[None]:
+    """Start no further processes in a hunt or a deep check, unless the test deletes this variable."""
     with pytest.MonkeyPatch.context() as monkeypatch:
         monkeypatch.setenv(MARK, "1")
         yield
@@ -219,3 +220,20 @@ def blessed(ring: str, tmp_path: Path, command: Command) -> str:
     write_catalogue(tmp_path)
     assert command("bless", "--model", ring, "--jobs", 1) == 0
     return ring
+
+
+@pytest.fixture
+def load(tmp_path, monkeypatch):
+    """Run some source as the module `written`, with or without a file."""
+
+    def load_module(source, *, has_file=True):
+        file = tmp_path / "written.py"
+        module = ModuleType("written")
+        if has_file:
+            file.write_text(source)
+            module.__file__ = str(file)
+        monkeypatch.setitem(sys.modules, "written", module)
+        exec(compile(source, file, "exec"), vars(module))
+        return module
+
+    return load_module

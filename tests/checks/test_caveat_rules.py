@@ -6,7 +6,6 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks.confirmation import confirm
 from splitbrain.checks.wording.summary import remarks
 from splitbrain.errors import ModelError
 from splitbrain.loading.registry import find
@@ -151,9 +150,8 @@ def hand_over(self, s):
 
 
 @pytest.fixture
-def patched(tmp_path, monkeypatch, one_hash_seed):
+def patched(tmp_path, monkeypatch):
     """Loads a model that chooses from a set only after a patch."""
-    monkeypatch.delenv(confirm.MARK)
 
     def load(choice):
         members = CHOICE.format(choice=choice)
@@ -173,21 +171,3 @@ def test_the_order_of_sets_is_tested_with_a_patched_constant(patched):
 def test_a_patched_constant_does_not_prevent_a_pass(patched):
     result = checked(patched("min"))
     assert (result.verdict, result.report.notes) == ("holds", ())
-
-
-@pytest.mark.ci
-@pytest.mark.parametrize(("peers", "verdict"), [("{s.id}", "undetermined"), ("[s.id]", "holds")])
-def test_an_untested_order_gives_no_pass_to_a_model_with_sets(
-    tmp_path, monkeypatch, one_hash_seed, peers, verdict
-):
-    def refuse(*arguments, hash_seed):
-        raise OSError("no more processes")
-
-    monkeypatch.delenv(confirm.MARK)
-    monkeypatch.setattr("splitbrain.checks.confirmation.set_order.hash_seeds.JobProcess", refuse)
-    # A model that reads hashes needs new processes.
-    members = f"def pick(self, s): return min({peers}, key=hash)"
-    model = find(str(write_model(tmp_path, "nodes[0].term < 5", members=members))).protocol()
-    (result,) = checked(model).report.results
-    assert result.verdict == verdict
-    assert ("could not be tested (no more processes)" in result.reason) == (verdict != "holds")

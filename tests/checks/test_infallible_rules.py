@@ -1,9 +1,10 @@
-"""A property that cannot fail as it is written is vacuous, and its correct form gets a verdict."""
+"""A property that cannot fail as it is written gets no pass, and its correct form gets a verdict."""
 
 import pytest
 from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Protocol, check, timeout
+from splitbrain.errors import ModelError
 from splitbrain.loading.registry import find
 from splitbrain.properties import election
 from splitbrain.properties.views.leaders import LeaderView
@@ -17,23 +18,22 @@ def result_of(path, **options):
 
 @pytest.mark.ci
 @pytest.mark.parametrize(
-    ("condition", "constant"),
+    "condition",
     [
-        ("all(n.role == Role.FOLLOWER or Role.CANDIDATE for n in nodes)", "Role.CANDIDATE"),
-        ("all(n.phase == Phase.IDLE or Phase.BUSY for n in nodes)", "Phase.BUSY"),
-        ("all(n.term == 1 or 2 for n in nodes)", "2"),
-        ("all(n.term == 1 or -1 or n.vote is None for n in nodes)", "-1"),
-        ("all(n.label and n.term == 1 or LAST_TERM for n in nodes)", "LAST_TERM"),
-        ("len([n for n in nodes if n.label if n.term == 1 or 2]) == 2", "2"),
-        ("all(n.is_modest() for n in nodes)", "Role.CANDIDATE"),
+        "all(n.role == Role.FOLLOWER or Role.CANDIDATE for n in nodes)",
+        "all(n.phase == Phase.IDLE or Phase.BUSY for n in nodes)",
+        "all(n.term == 1 or 2 for n in nodes)",
+        "all(n.term == 1 or -1 or n.vote is None for n in nodes)",
+        "all(n.label and n.term == 1 or LAST_TERM for n in nodes)",
+        "len([n for n in nodes if n.label if n.term == 1 or 2]) == 2",
+        "all(n.is_modest() for n in nodes)",
     ],
 )
-def test_a_comparison_or_a_true_constant_is_vacuous(tmp_path, condition, constant):
+def test_a_comparison_or_a_true_constant_is_an_error(tmp_path, condition):
     path = write_model(tmp_path, condition)
-    result = result_of(path)
-    assert result.verdict == "vacuous"
     line = line_with(path, "or Role.CANDIDATE" if "is_modest" in condition else condition)
-    assert f"{line}: `or {constant}` is always true" in result.reason
+    with pytest.raises(ModelError, match=f"{line}: .* always true.* write a whole comparison"):
+        result_of(path)
 
 
 @pytest.mark.parametrize(
@@ -41,7 +41,7 @@ def test_a_comparison_or_a_true_constant_is_vacuous(tmp_path, condition, constan
     [
         "all((n.vote or 0) != 5 for n in nodes)",
         "all((n.term or LAST_TERM) > 0 for n in nodes)",
-        "all((n.vote or Role.LEADER) != 5 for n in nodes)",
+        "all((n.vote or Role.LEADER) != Role.CANDIDATE for n in nodes)",
         "all(n.term > 0 or 0 for n in nodes)",
         "all(n.term == 1 or IS_LENIENT for n in nodes)",
         "all(n.term > 0 or LAST_TERM for n in nodes for LAST_TERM in [n.vote])",
@@ -54,18 +54,16 @@ def test_a_default_a_switch_a_variable_and_an_explanation_hold(tmp_path, conditi
 
 @pytest.mark.ci
 @pytest.mark.parametrize(
-    ("condition", "field"),
+    "condition",
     [
-        ('not any(n.id == "n2" and n.term > 1 for n in nodes)', "n.id"),
-        ('all(n.vote not in ("n1", "n2") for n in nodes)', "n.vote"),
+        'not any(n.id == "n2" and n.term > 1 for n in nodes)',
+        'all(n.vote not in ("n1", "n2") for n in nodes)',
     ],
 )
-def test_an_id_that_is_compared_with_its_name_is_vacuous(tmp_path, condition, field):
+def test_an_id_that_is_compared_with_its_name_is_an_error(tmp_path, condition):
     path = write_model(tmp_path, condition)
-    result = result_of(path)
-    assert result.verdict == "vacuous"
-    assert f"{line_with(path, condition)}: an id does not match" in result.reason
-    assert result.reason.endswith(f"write `str({field})`")
+    with pytest.raises(ModelError, match=rf"{line_with(path, condition)}: .* compare str\(id\)"):
+        result_of(path)
 
 
 @pytest.mark.parametrize(
@@ -101,11 +99,10 @@ def test_a_goal_that_is_met_at_the_start_is_vacuous(tmp_path, decorator, term, v
 
 
 @pytest.mark.ci
-def test_a_hunt_and_lint_do_not_pass_such_a_constant(tmp_path, command):
+def test_a_hunt_does_not_pass_such_a_constant(tmp_path, command):
     path = write_model(tmp_path, "all(n.term == 1 or 2 for n in nodes)")
-    assert command("check", path, "--search=hunt", "--ci", "--workers=1", "--walks=5") == 21
-    assert command("lint", path) == 1
-    assert "`or 2` is always true" in command.out
+    assert command("check", path, "--search=hunt", "--ci", "--workers=1", "--walks=5") == 75
+    assert "`2` is always true" in command.err
 
 
 @frozen

@@ -162,7 +162,7 @@ def test_a_skipped_or_stopped_search_is_not_merged_away(held):
     ("owner", "name", "error"),
     [
         (confirm, "ask_again", Stopped(TIME)),
-        (confirm, "_verify_set_order", Stopped(TIME)),
+        (confirm, "_watch_calls", Stopped(TIME)),
         (Symmetry, "verify", Stopped(TIME)),
         (Symmetry, "verify", MemoryError()),
         (Subject, "confirm", Stopped(TIME)),

@@ -1,111 +1,211 @@
-"""The test of the order of sets omits a repetition only on evidence, and blames nothing else."""
+"""A result that depends on the order of a set gets no pass, by whatever route the order gets there."""
 
+import gc
 import sys
-from types import ModuleType, SimpleNamespace
+from importlib.metadata import entry_points
+from itertools import permutations
+from types import SimpleNamespace
 
 import pytest
+from attrs import evolve
 
-from splitbrain import check, ids
+from splitbrain import Outcome, check, invariant
 from splitbrain.checks.confirmation import confirm
-from splitbrain.checks.confirmation.set_order import calls, hash_seeds
-from splitbrain.checks.confirmation.set_order.orders import ORDER_COUNT, Order
+from splitbrain.checks.confirmation.watch import calls
+from splitbrain.checks.confirmation.watch.orders import Order
 from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.errors import ModelError
 from splitbrain.semantics.stop_reason import StopReason
+from tests.support.counting import engines, variant
+from tests.tiers.markers import marked
 
-#: Python iterates over these members in ascending order, so 3 is first only in a shuffled order.
+DEPENDS = r"written.py:\d+: the result depends on the order"
 PICKING = """
-import functools, itertools
-from attrs import evolve, frozen
+import collections, copy, dataclasses, functools, heapq, itertools, operator
+import attrs
 from splitbrain import *
 
 def first(items):
     return next(iter(items))
 
 @functools.cache
-def cached():
-    return first({{1, 2, 3, 4}})
+def cached(items=(1, 2, 3, 4)):
+    return first(set(items))
 
 {constants}
 
-@frozen
+@attrs.frozen
 class Node:
     id: Id
     members: frozenset = frozenset({{1, 2, 3, 4}})
+    row: tuple = (1, 2)
     picked: object = None
 
-@invariant()
+    @functools.cached_property
+    def head(self):
+        return first(set(self.row))
+
+@invariant
 def harmless(views):
     return True
 
 class Model(Protocol):
     properties = (harmless,)
+    PAIRS = (frozenset({{1, 2}}),)
+
+    @property
+    @functools.cache
+    def head(self):
+        return first({{1, 2}})
 
     def initial(self, id):
         return Node(id)
 
-    @timeout(when=lambda s: {guard} and s.picked is None)
+    @timeout(when=lambda s: s.picked is None)
     def pick(self, s):
         x = s.members
-        return Outcome(evolve(s, picked={expression}))
+        return Outcome(attrs.evolve(s, picked={expression}))
 """
+TALLY = (
+    "@dataclasses.dataclass\nclass Tally:\n  seen: set = dataclasses.field(default_factory=set)\n"
+)
+GROUP = "class Group(frozenset): pass\n"
+
+#: By name: an expression, and the constants that it needs.
+DEPENDENT = {
+    "argument": ("first(x)", ""),
+    "rare member": ("s.id.number == 2 and first(x) == 3", ""),
+    "rare pair": ("set([*x][:2]) == {1, 3}", ""),
+    "two sets": ("(first({1, 2, 3}), first({4, 5, 6})) == (2, 6)", ""),
+    "seven members": ("first(set(range(7))) == 5", ""),
+    "tie": ("max(x, key=bool)", ""),
+    "pop": ("set(x).pop()", ""),
+    "text": ("f'{x}'", ""),
+    "text of a state": ("str(s)", ""),
+    "keys": ("first(dict.fromkeys([1, 2, 3]).keys() - {3})", ""),
+    "list grown": ("grown(x)", "def grown(x):\n  row = []\n  row += x\n  return row[0]"),
+    "one of two lambdas": ("ENDS[0](x)", "ENDS = (lambda x: [*x][0], lambda x: min(x))"),
+    "default": ("head()", "def head(pairs=({1, 2},)):\n  return next(map(tuple, pairs))"),
+    # The first call fills the cache, so the second reads no order.
+    "cache": ("cached() == 3 and s.id.number == 2", ""),
+    "cached property of the model": ("self.head", ""),
+    "cached property of a state": ("s.head", ""),
+    "operator in built-in code": ("next(map(tuple, map(operator.or_, [x], [x])))", ""),
+    "method in built-in code": ("next(map(tuple, map(JOIN, [()])))", "JOIN = frozenset({1, 2}).union"),
+    "class in built-in code": ("next(map(tuple, map(make, [(1, 2)])))", "make = frozenset[int]"),
+    "class of a value": ("next(map(tuple, map(x.__class__, [(1, 2)])))", ""),
+    "inside a constant": ("[a for a, b in self.PAIRS][0]", ""),
+    "inside a mapping": ("next(itertools.chain(*BY.values()))", "BY = {'a': {1, 2}}"),
+    "subclass": ("first(Group(x))", GROUP),
+    "field of an object": ("first(Tally({1, 2}).seen)", TALLY),
+    "behind a test of the class": ("type(x) in SETS and first(x)", "SETS = (set, frozenset)"),
+    "given to a library": ("click.Choice(x).choices[0]", "import click"),
+    "made in a library": ("min(nx.dominating_set(nx.complete_graph([1, 2])))", "import networkx as nx"),
+}  # fmt: skip
+INDEPENDENT = {
+    "sorted": ("sorted(x)[1]", ""),
+    "twice": ("all(a == b for a, b in zip(x, x))", ""),
+    "constant": ("HEAD", "HEAD = first({1, 2, 3})"),
+    "table": ("TABLE.setdefault(0, first(x))", "TABLE = {}"),
+    "hash": ("hash('text') % 2", ""),
+    "class": ("type(x) is frozenset and type(set(x)) is set and type(x).__name__", ""),
+    "instance of a subclass": ("isinstance(Group(x), frozenset | set)", GROUP),
+    "identity": ("x is s.members and ALL is ALL", "ALL = {1, 2}"),
+    "copy": ("min(copy.deepcopy(set(x)))", ""),
+    "mutation": (
+        "tally()",
+        f"{TALLY}def tally():\n  t = Tally()\n  t.seen.add(1)\n  t.seen |= {{2}}\n  t.seen.add(3)\n"
+        "  return t == Tally({1, 2, 3})",
+    ),
+    "lock": ("LOCK.locked()", "import threading\nLOCK = threading.Lock()"),
+    "library": ("nx.is_connected(nx.complete_graph(x))", "import networkx as nx"),
+}
 
 
 @pytest.fixture
-def check_picking(one_hash_seed, tmp_path, monkeypatch):
-    """Check a model with the test of the order, which must need no further process."""
+def picking(load):
+    def check_picking(expression, constants="", **options):
+        module = load(PICKING.format(expression=expression, constants=constants), **options)
+        return check(module.Model(nodes=2), engine="reference")
 
-    def run(expression, constants="", guard="True"):
-        source = PICKING.format(expression=expression, constants=constants, guard=guard)
-        module = ModuleType("picking")
-        module.__file__ = str(tmp_path / "picking.py")
-        (tmp_path / "picking.py").write_text(source)
-        monkeypatch.setitem(sys.modules, "picking", module)
-        exec(compile(source, module.__file__, "exec"), vars(module))
-        return check(module.Model(), engine="reference")
-
-    monkeypatch.delenv(confirm.MARK)
-    monkeypatch.setattr(hash_seeds, "verify_with_seeds", lambda *_: pytest.fail("not copied"))
-    return run
+    return check_picking
 
 
-@pytest.mark.ci
+@pytest.mark.parametrize("name", marked(DEPENDENT, ci=["made in a library"]))
+def test_a_dependence_is_an_error(picking, name):
+    with pytest.raises(ModelError, match=DEPENDS):
+        picking(*DEPENDENT[name])
+
+
+@pytest.mark.parametrize("name", marked(INDEPENDENT, ci=["library"]))
+def test_any_other_use_of_a_set_holds(picking, name):
+    picking(*INDEPENDENT[name]).assert_holds()
+
+
+def test_the_order_of_alternatives_is_no_dependence(load):
+    source = PICKING.format(expression="1", constants="")
+    source = source.replace("return Node(id)", "return [Node(id, row=(n,)) for n in {1, 2}]")
+    check(load(source).Model(nodes=1), engine="reference").assert_holds()
+
+
 @pytest.mark.parametrize(
     ("expression", "constants"),
-    [
-        ("s.id.number == 3 and first(x) == 3", ""),
-        # The calls for n1 and n2 fill the cache, so the call for n3 iterates over nothing.
-        ("cached() == 3 and s.id.number == 3", ""),
-        ("HEAD == 3", "HEAD = first({1, 2, 3, 4})"),
-    ],
+    [("min({1, 2})", ""), ("first(ALL)", "ALL = {1, 2}"), ("first(self.PAIRS[0])", "")],
 )
-def test_a_call_that_may_see_an_order_is_repeated_in_all(check_picking, expression, constants):
-    with pytest.raises(ModelError, match="depends on the order"):
-        check_picking(expression, constants)
+def test_code_without_a_source_gets_no_pass_if_it_can_reach_a_set(load, expression, constants):
+    source = PICKING.format(expression=expression, constants=constants)
+    source = source.replace("frozenset({1, 2, 3, 4})", "()")
+    (result,) = check(load(source, has_file=False).Model(nodes=1)).report.results
+    assert result.verdict == "undetermined"
+    assert result.reason.endswith("define it in a file")
+
+
+def test_code_without_a_source_and_without_a_set_holds(load):
+    source = PICKING.format(expression="max(x)", constants="")
+    source = source.replace("frozenset({1, 2, 3, 4})", "(1, 2)")
+    check(load(source, has_file=False).Model(nodes=1)).assert_holds()
+
+
+def test_an_edited_file_gets_no_pass(load, tmp_path):
+    source = PICKING.format(expression="first(x)", constants="")
+    model = load(source).Model(nodes=1)
+    (tmp_path / "written.py").write_text(source.replace("picked=first(x)", "picked=max(x)"))
+    assert "had been edited" in check(model).report.results[0].reason
+
+
+def test_no_pass_is_given_while_other_tools_monitor_the_process(picking):
+    for tool in (3, 4):
+        sys.monitoring.use_tool_id(tool, "a debugger")
+    try:
+        assert "a debugger is monitoring" in picking("1").report.results[0].reason
+    finally:
+        for tool in (3, 4):
+            sys.monitoring.free_tool_id(tool)
+
+
+def test_the_model_is_left_as_it_was(load):
+    module = load(PICKING.format(expression="first(Group(x))", constants=GROUP))
+    code, frozen_objects = module.first.__code__, gc.get_freeze_count()
+    with pytest.raises(ModelError, match=DEPENDS):
+        check(module.Model(nodes=1), engine="reference")
+    assert module.first.__code__ is code
+    assert "__iter__" not in vars(module.Group)
+    assert not sys.monitoring.get_tool(4)
+    assert bool(gc.get_freeze_count()) == bool(frozen_objects)
+
+
+def test_calls_beyond_the_further_orders_are_repeated_once(picking, monkeypatch):
+    monkeypatch.setattr(calls, "FURTHER_ORDERS", 0)
+    with pytest.raises(ModelError, match=DEPENDS):
+        picking("first(x) if s.id.number == 2 else min(x)")
 
 
 @pytest.mark.ci
-def test_a_call_that_sees_no_order_is_not(check_picking, monkeypatch):
-    repeated = []
-    monkeypatch.setattr(calls, "holds", lambda *call: repeated.append(call) or True)
-    check_picking("max(x)").assert_holds()
-    states = 2**3
-    assert len(repeated) == 2 * states
-
-
-def test_calls_beyond_the_sample_are_repeated(check_picking, monkeypatch):
-    monkeypatch.setattr(calls, "CALLS_IN_ALL_ORDERS", 1)
-    with pytest.raises(ModelError, match="depends on the order"):
-        # In ascending order, 1 precedes 8. Python has them the other way round.
-        check_picking("s.id.number > 1 and first({1, 8})")
-
-
-@pytest.mark.ci
-def test_an_outgrown_search_repeats_its_sample(check_picking, monkeypatch):
+def test_an_outgrown_search_repeats_its_sample(picking, monkeypatch):
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 1)
     monkeypatch.setattr("splitbrain.checks.sequence.SearchSequence._begin_reducing", None)
-    with pytest.raises(ModelError, match="depends on the order"):
-        check_picking("first({1, 2})")
+    with pytest.raises(ModelError, match=DEPENDS):
+        picking("first({1, 2})")
 
 
 @pytest.mark.parametrize(
@@ -128,73 +228,56 @@ def test_a_search_with_a_result_is_not_outgrown(change):
     assert not is_outgrown(**large | change)
 
 
-CLASS_TESTS = [
-    "type(x) is frozenset",
-    "type(x) == frozenset",
-    "type(x) in (set, frozenset)",
-    "{frozenset: True, tuple: False}[type(x)]",
-    "type(set(x)) is set",
-    "type(x) is frozenset and isinstance(Node, type)",
-]
+def arrangements(*sets):
+    first = Order(0)
+    found = [[first.arranged([*each]) for each in sets]]
+    for order in map(Order, first.other_numbers()):
+        found.append([order.arranged([*each]) for each in sets])
+    return found
+
+
+@pytest.mark.parametrize("members", ["ab", "abc", "abcd"])
+def test_a_small_set_gets_each_order_once(members):
+    assert sorted(tuple(each) for (each,) in arrangements(members)) == [*permutations(members)]
+
+
+def test_two_sets_of_three_get_all_pairs_of_orders():
+    assert len({str(each) for each in arrangements("abc", "def")}) == 36
+
+
+@pytest.mark.parametrize("size", [5, 9, 18])
+def test_each_member_of_a_larger_set_comes_first(size):
+    assert {each[0] for (each,) in arrangements(range(size))} == {*range(size)}
+
+
+def test_a_function_that_pytest_has_rewritten_is_watched():
+    def tick(self, s):
+        assert s.term < 2
+        return Outcome(evolve(s, term=min(set(self.others(s)), key=len).number))
+
+    with pytest.raises(ModelError, match="depends on the order"):
+        check(variant(tick=tick, ready=lambda self, s: not s.term)(), engine="reference")
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("test", CLASS_TESTS)
-def test_the_class_of_a_set_is_not_its_order(check_picking, test):
-    check_picking(f"min(x) if {test} else first(x)", guard="type(s.members) != set").assert_holds()
-    assert "type" not in vars(sys.modules["picking"])
+@engines
+def test_a_property_may_not_depend_on_it(engine):
+    @invariant()
+    def arbitrary(views):
+        """The first node of the set is not ahead of the others."""
+        first = min({view.id for view in views}, key=len)
+        return all(views[first.number - 1].term <= view.term for view in views)
+
+    with pytest.raises(ModelError, match=r"depends on the order.*arbitrary"):
+        check(variant(properties=(arbitrary,))(), engine=engine, go_on=True)
 
 
-@pytest.mark.ci
-def test_a_class_that_hides_the_order_from_every_test_is_no_pass(check_picking, monkeypatch):
-    monkeypatch.setattr(hash_seeds, "verify_with_seeds", lambda *_: "no seed changes the order")
-    report = check_picking("next(iter(type(x)([1, 2]))) == 1", "SETS = (set, frozenset)")
-    assert report.verdict == "undetermined"
-
-
-def test_a_guard_may_test_the_class_too(check_picking):
-    check_picking("1", guard="type(s.members) is frozenset").assert_holds()
-
-
-@pytest.mark.ci
-@pytest.mark.parametrize("test", CLASS_TESTS)
-def test_a_copy_finds_a_dependence_behind_a_test_of_the_class(check_picking, test):
-    with pytest.raises(ModelError, match="the result depends on the order"):
-        check_picking(f"{test} and first(x) == 3")
-
-
-@pytest.mark.parametrize("test", CLASS_TESTS[:5])
-def test_so_does_the_repetition_on_reversed_sets(check_picking, monkeypatch, test):
-    monkeypatch.setattr(confirm, "_verify_set_order", lambda *_: None)
-    with pytest.raises(ModelError, match="pick depends on the order"):
-        check_picking(f"{test} and first(x)")
-
-
-def test_a_class_that_makes_sets_follows_the_order(check_picking):
-    with pytest.raises(ModelError, match="depends on the order in which"):
-        check_picking("next(map(tuple, map(x.__class__, [(1, 2)])))")
-
-
-@pytest.mark.ci
-def test_a_result_that_differs_once_gets_no_second_chance(check_picking):
-    # Each of the first calls is made twice, so the seventh and eighth are the first repetition.
-    with pytest.raises(ModelError, match="pick depends on"):
-        check_picking("type(s) is Node and next(CALLS) in (7, 8)", "CALLS = itertools.count(1)")
-
-
-@pytest.mark.parametrize("size", range(2, 7))
-@pytest.mark.parametrize(
-    "values",
-    [ids("n", 6), range(6), range(10, 70, 10), "abcdef", [frozenset({n}) for n in ids("n", 6)]],
-    ids=["ids", "integers", "tens", "letters", "sets"],
-)
-def test_each_member_comes_first_in_some_order(values, size):
-    members = [*values[:size]]
-    orders = [Order(number)(members) for number in range(ORDER_COUNT)]
-    assert {order[0] for order in orders} == {*members}
-    assert all(len(order) == size and {*order} == {*members} for order in orders)
-
-
-def test_the_orders_are_not_only_rotations():
-    """A rotation never puts the first and the third of four members side by side."""
-    assert {"a", "c"} in [{*Order(number)([*"abcd"])[:2]} for number in range(ORDER_COUNT)]
+@pytest.mark.release
+@pytest.mark.parametrize("model", entry_points(group="splitbrain.models"), ids=lambda m: m.name)
+def test_no_shipped_model_depends_on_set_order(model, monkeypatch, capsys):
+    monkeypatch.setattr(confirm, "is_shipped_check", lambda *_: False)
+    monkeypatch.setattr(calls, "is_shipped", lambda *_: False)
+    # Their comparisons are watched too.
+    monkeypatch.setattr("splitbrain.spec.ownership.Ownership.is_users", lambda *_: True)
+    report = check(model.load()(), all_properties=True, go_on=True, search="random", walks=200)
+    assert report.report.exploration.failure is None and "warning" not in capsys.readouterr().err

@@ -7,7 +7,6 @@ from importlib import import_module
 import pytest
 
 from splitbrain import check
-from splitbrain.checks.confirmation.set_order import hash_seeds
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
 from splitbrain.checks.wording.summary import remarks
@@ -16,7 +15,6 @@ from splitbrain.loading.attribute_uses import use_of
 from splitbrain.loading.blame import blamed, located_message
 from splitbrain.loading.fingerprint import fingerprint
 from splitbrain.loading.lint import lint
-from splitbrain.loading.transfer import MARK
 from splitbrain.models.paxos.model import Paxos
 from splitbrain.runs.explanations.step_code import code_of
 from splitbrain.search.checkpoints.model_code import ModelCode
@@ -32,9 +30,6 @@ LISTED = "    properties = (low,)"
 
 @pytest.fixture(params=PLACES)
 def placer(request, tmp_path, monkeypatch):
-    monkeypatch.delenv(MARK)
-    # No guard may need a new interpreter in one place only.
-    monkeypatch.delattr(hash_seeds, "JobProcess")
     yield Placer(request.param, tmp_path, monkeypatch)
     Placer.unload()
 
@@ -43,8 +38,10 @@ def report_of(model):
     return check(model(), engine="reference").report
 
 
-def verdict_and_lint(model):
-    return report_of(model).verdict, [finding.text.partition(",")[0] for finding in lint(model)]
+def refusal_of(model):
+    with pytest.raises(ModelError, match="tests nothing") as raised:
+        report_of(model)
+    return next(word for word in ("explanation", "an id") if word in str(raised.value))
 
 
 def remarks_and_lint(model):
@@ -84,18 +81,18 @@ def referred_by(function):
     return cells or [function.__globals__["next_term"]]
 
 
-LOST = ("vacuous", ["an explanation inside all() counts as true"])
+LOST = "explanation"
 #: For each guard: what it reports about a model, the expected result, and the edits of the model.
 GUARDS = {
     "correct model": (remarks_and_lint, ([], [])),
-    "lost explanation": (verdict_and_lint, LOST, ("all(is_low(node)", "all(node.term < 1 or 'why'")),
-    "explanation of a helper": (verdict_and_lint, LOST, (IS_LOW, "node.term < 1 or 'too high'")),
+    "lost explanation": (refusal_of, LOST, ("all(is_low(node)", "all(node.term < 1 or 'why'")),
+    "explanation of a helper": (refusal_of, LOST, (IS_LOW, "node.term < 1 or 'too high'")),
     "explanation lost in a helper": (
-        verdict_and_lint, LOST, (ALL_LOW, "is_low(nodes)"),
+        refusal_of, LOST, (ALL_LOW, "is_low(nodes)"),
         (IS_LOW, "all(each.term < 1 or 'too high' for each in node)"),
     ),
     "explanation of a state's method": (
-        verdict_and_lint, LOST, ("all(is_low(node)", "all(node.is_fine()"),
+        refusal_of, LOST, ("all(is_low(node)", "all(node.is_fine()"),
         ("    spare: int = 0", "    def is_fine(self):\n        return self.term < 1 or 'too high'"),
     ),
     "unlisted property": (
@@ -107,8 +104,7 @@ GUARDS = {
         (ALL_LOW, f"{ALL_LOW}\n@invariant\ndef never(nodes):\n    return False"),
     ),
     "id compared with text": (
-        lambda model: [each[:20] for each in remarks(report_of(model))],
-        ["an id does not match"], ("not s.term)", "not s.term and s.id != 'n1')"),
+        refusal_of, "an id", ("not s.term)", "not s.term and s.id != 'n1')"),
     ),
     "unrun line": (
         lambda model: len(unrun_lines(report_of(model)).locations),
@@ -130,7 +126,7 @@ GUARDS = {
     "code of a step": (listed_functions, 2, (IS_LOW, "node.term < 1")),
     "order of a set": (depends_on_set_order, True, (NEXT_TERM, "    return [*{1, 2}][0]")),
     "constant from a set": (
-        depends_on_set_order, True, ("SLACK = 0", "SLACK = [*{0, 1}][0]"), ("2 + SLACK", "1 + SLACK"),
+        lambda model: report_of(model).verdict, "holds", ("SLACK = 0", "SLACK = [*{0, 1}][0]"),
     ),
     "patched helper": (sees_patched_helper, True),
 }  # fmt: skip
@@ -167,13 +163,12 @@ def library(tmp_path, monkeypatch):
     Placer.unload()
 
 
-def test_a_library_may_lose_an_explanation(placer, library, monkeypatch):
-    monkeypatch.setenv(MARK, "1")
+def test_a_library_may_lose_an_explanation(placer, library):
     edits = (
         (ALL_LOW, "are_low(nodes)"),
         ("@invariant", "from shop_library import are_low\n@invariant"),
     )
-    assert placer.run(verdict_and_lint, *edits) == LOST
+    assert placer.run(refusal_of, *edits) == LOST
 
 
 def test_other_installed_packages_stay_libraries(placer, library):

@@ -255,7 +255,7 @@ def identity_is_allowed(monkeypatch):
     confirm = "splitbrain.checks.confirmation.confirm"
     monkeypatch.setattr(f"{confirm}.ask_again", lambda *_: None)
     monkeypatch.setattr(f"{confirm}.walk_again", lambda *_: None)
-    monkeypatch.setattr(f"{confirm}._verify_set_order", lambda *_: ())
+    monkeypatch.setattr(f"{confirm}._watch_calls", lambda *_: ())
 
 
 @pytest.mark.release

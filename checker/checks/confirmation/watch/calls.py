@@ -10,7 +10,13 @@ from splitbrain.checks.confirmation.watch.known_values import KnownValues
 from splitbrain.checks.confirmation.watch.orders import MAX_ORDERS, Order
 from splitbrain.checks.confirmation.watch.rewriting import Rewriting
 from splitbrain.checks.confirmation.watch.sites import Caller, Evidence
-from splitbrain.checks.confirmation.watch.stand_ins import INACTIVE, STAND_INS, StandIns, watched
+from splitbrain.checks.confirmation.watch.stand_ins import (
+    INACTIVE,
+    STAND_INS,
+    StandIns,
+    constant,
+    watched,
+)
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import on_exit, pause_garbage_collection, restoring, set_attribute
 from splitbrain.loading.expressions import register_source
@@ -207,7 +213,7 @@ class _Repeater:
             STAND_INS.reset(token)
 
     def _prepared(self, call: _Call) -> Callable[[], Any]:
-        arguments = map(self._active.copied, call.arguments)
+        arguments = map(constant, call.arguments)
         if isinstance(call.function, Property):
             watched(call.function.function)
             return partial(holds, self._system, self._monitor, call.function, *arguments)

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from enum import Enum
 from functools import cached_property, lru_cache
+from itertools import chain, repeat
 from typing import Any, TypeVar, get_origin, get_type_hints, is_protocol, is_typeddict
 
 import attrs
@@ -48,8 +49,7 @@ class KnownValues:
             contents[field][id(value)] = value
             cls = type(value)
             if parts := value_type(cls).parts:
-                names = _field_names(cls)
-                fields = [(cls, name) for name in names] or [field] * len(value)
+                fields = chain([(cls, name) for name in _field_names(cls)], repeat(field))
                 waiting += zip(fields, parts(value), strict=False)
         return contents
 
@@ -94,7 +94,7 @@ class KnownValues:
         }
 
     def _code_texts(self, words: set[str]) -> set[str]:
-        """The texts in the constants of the model's modules, and in the files with one of these words."""
+        """Those in the constants of the model's modules, and in the files with one of these words."""
         texts = set[str]()
         for module, file in model_files(type(self._systems[0].protocol), self._properties).items():
             variables = vars(sys.modules[module])
@@ -111,13 +111,10 @@ def is_held(fields: Iterable[set[type]], *values: Any) -> bool:
 
 
 def _field_names(cls: Any) -> Sequence[str]:
-    if issubclass(cls, Id):
-        return ("",) * len(Id._fields)
-    return (
-        [field.name for field in attrs.fields(cls)]
-        if is_record(cls)
-        else getattr(cls, "_fields", ())
-    )
+    if is_record(cls):
+        return [field.name for field in attrs.fields(cls)]
+    # The parts of an id are no values of their own.
+    return ("",) * len(Id._fields) if issubclass(cls, Id) else getattr(cls, "_fields", ())
 
 
 def _declared(cls: type, name: str) -> Iterator[type]:

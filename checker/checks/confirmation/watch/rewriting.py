@@ -94,14 +94,14 @@ class Rewriting:
     def _rewrite(self, frame: FrameType) -> bool:
         function = _function_of(frame)
         is_users = self._ownership.is_users(str(frame.f_globals.get("__name__")))
-        version = tapped(frame.f_code, has_sites=is_users)
+        version = tapped(frame.f_code)
         if function is None or version is None:
             return False
         set_attribute(function, "__code__", version)
         for code in nested_code(version):
             if id(code) not in self._settled:
                 self._settled[id(code)] = code
-                self._evidence.open(code.co_consts)
+                self._evidence.open(code.co_consts, is_users=is_users)
         return True
 
     def _can_reach_set(self, frame: FrameType) -> bool:

@@ -20,7 +20,9 @@ from splitbrain.loading.findings import DISCARDED_COPY
 from splitbrain.spec.values import Id
 
 _WHOLE_COMPARISON = "write a whole comparison, as in `x == a or x == b` or `x in (a, b)`"
-_EXPLANATION = 'an explanation counts as true here: write `all(...) or "reason"`, or return it'
+_EXPLANATION = 'an explanation, write `all(...) or "reason"`, or return it'
+_TEXT_AS_CONDITION = f"text is always true, so {_WHOLE_COMPARISON}. If it is {_EXPLANATION}"
+_SWITCH = "True or False decides it: remove that"
 
 
 class Caller(Enum):
@@ -47,10 +49,11 @@ class Evidence:
         self._sites: list[Site] = []
         on_exit(self._close)
 
-    def open(self, constants: Iterable[Any]) -> None:
+    def open(self, constants: Iterable[Any], *, is_users: bool) -> None:
         """Begin to watch the sites among the constants of some code."""
         for site in constants:
-            if isinstance(site, Site):
+            # A library may compare what it likes, but its helper can lose an explanation too.
+            if isinstance(site, Site) and (is_users or site.loses_explanation):
                 self._sites.append(site)
                 site.reset(self)
 
@@ -72,6 +75,7 @@ class Site:
     """An expression, with what the calls have shown about it."""
 
     is_open = False
+    loses_explanation = False
     _evidence: Any = None
     _left: Any = None
 
@@ -157,9 +161,12 @@ class Condition(Site):
         return ""
 
     def _why_no_verdict(self, value: Any, known: KnownValues) -> str:
+        has_verdicts = any(cls is bool for cls, _ in self._seen)
+        if isinstance(value, Enum) and isinstance(value, str):
+            return _WHOLE_COMPARISON if has_verdicts else ""
         if isinstance(value, str):
-            has_verdicts = any(cls is bool for cls, _ in self._seen)
-            return _EXPLANATION if has_verdicts or (" " in value and not self._is_read) else ""
+            if has_verdicts or (" " in value and not self._is_read):
+                return f"{value!r} counts as true. If it is {_EXPLANATION}"
         if type(value) in (tuple, list) and type(value[0]) is bool and not self._is_read:
             return "it is no truth value: put it into all() or any()"
         is_symbol = isinstance(value, Id | Enum) and not isinstance(value, Flag | int)
@@ -202,41 +209,36 @@ class Alternative(Site):
 class FixedCondition(Site):
     """An `and` or `or` that `why_fixed` refuses. The operand that decides it need not be reached."""
 
-    def __init__(self, source: Source, node: ast.expr, why: str, may_be_switch: bool) -> None:
+    def __init__(self, source: Source, node: ast.expr, why: str) -> None:
         super().__init__(source, node)
         self._why = why
-        self._may_be_switch = may_be_switch
+        self.loses_explanation = why == _TEXT_AS_CONDITION
 
     def is_reached(self, value: Any) -> Any:
-        if self.is_open and (
-            not self._may_be_switch or self._evidence.caller is Caller.TRUE_PROPERTY
-        ):
+        # Outside a property, `False and` disables some code on purpose.
+        if self.is_open and (self._why != _SWITCH or self._evidence.caller is Caller.TRUE_PROPERTY):
             self._seen[0] = f"tests nothing: {self._why}"
         return value
 
 
-def why_fixed(node: ast.BoolOp, *, is_condition: bool) -> tuple[str, bool] | None:
-    """Why its literals decide an `and` or `or`, and whether they may disable a handler on purpose."""
+def why_fixed(node: ast.BoolOp, *, is_condition: bool) -> str:
+    """Why its literals decide an `and` or an `or`, or ""."""
     is_or = isinstance(node.op, ast.Or)
     excluded: dict[str, str] = {}
     for operand in node.values:
         match operand:
-            case ast.Constant(bool(value)) if value is is_or:
-                return f"`{value}` decides it: remove that", True
-            case ast.Constant(str()) | ast.JoinedStr() if is_condition:
-                return (
-                    f"the text is always true. {_WHOLE_COMPARISON.capitalize()}; {_EXPLANATION}",
-                    False,
-                )
-            case ast.Constant(value) if is_condition and value and value is not True:
-                return f"`{value}` is always true: {_WHOLE_COMPARISON}", False
-            case ast.Compare(left, [ast.NotEq() | ast.IsNot()], [right]) if is_or and is_literal(
-                right
-            ):
-                subject, literal = ast.unparse(left), ast.unparse(right)
-                if excluded.setdefault(subject, literal) != literal:
-                    return f"it is always true: write `{subject} not in (...)`", False
-    return None
+            case ast.Constant(bool(value)):
+                if value is is_or:
+                    return _SWITCH
+            case ast.JoinedStr(value) | ast.Constant(str(value)) if is_condition and value:
+                return _TEXT_AS_CONDITION
+            case ast.Constant(value) if is_condition and value:
+                return f"`{value!r}` is always true: {_WHOLE_COMPARISON}"
+            case ast.Compare(left, [ast.NotEq() | ast.IsNot()], [right]) if is_or:
+                subject, other = ast.unparse(left), ast.unparse(right)
+                if is_literal(right) and excluded.setdefault(subject, other) != other:
+                    return f"it is always true: write `{subject} not in (...)`"
+    return ""
 
 
 def is_literal(node: ast.expr) -> bool:
@@ -264,7 +266,7 @@ class Statement(Site):
         if self.is_open:
             given, self._left = self._left or (), None
             # A call on a mutable object has an effect.
-            if result is None or any(type(each).__hash__ is None for each in given):
+            if result is None or not given or type(given[0]).__hash__ is None:
                 self.is_open = False
             elif any(type(each) is type(result) and each is not result for each in given):
                 self._seen[0] = result

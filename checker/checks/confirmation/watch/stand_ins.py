@@ -9,20 +9,20 @@ import sys
 from collections.abc import Callable, Collection, Iterator
 from contextvars import ContextVar
 from copy import copy
+from enum import Enum
 from functools import cache, cached_property, partial
 from operator import is_
-from types import FunctionType, GeneratorType, GenericAlias, MethodType
+from types import GeneratorType, GenericAlias
 from typing import Any
 
 from splitbrain.checks.confirmation.watch.orders import Order
 from splitbrain.host.undo import on_exit
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.ownership import BY_LOCATION, Owner
-from splitbrain.spec.values import PLAIN, Id, value_type
+from splitbrain.spec.values import Id, value_type
 
 #: The most values whose copies are kept from one call to the next.
 MAX_COPIES = 200_000
-_ATOMS = PLAIN | {Id, FunctionType}
 _CACHE = type(cache(len))
 
 type Replacer = Callable[[Any], Any] | None
@@ -45,10 +45,9 @@ class Inactive:
     order: Order | None = None
 
     def __init__(self) -> None:
+        #: For `watched` and for `constant`.
         self.replacers = _Replacers(lambda cls: None)
-
-    def copied(self, value: Any) -> Any:
-        return value
+        self.copiers = self.replacers
 
 
 INACTIVE = Inactive()
@@ -63,9 +62,8 @@ def watched(value: Any) -> Any:
 
 def constant(value: Any) -> Any:
     """The stand-in of a value that may be older than the call."""
-    if type(value) in _ATOMS:
-        return value
-    return watched(STAND_INS.get().copied(value))
+    replace = STAND_INS.get().copiers[type(value)]
+    return value if replace is None else replace(value)
 
 
 class StandIns(Inactive):
@@ -73,6 +71,7 @@ class StandIns(Inactive):
 
     def __init__(self, value_classes: Collection[type]) -> None:
         self.replacers = _Replacers(self._replacer)
+        self.copiers = _Replacers(self._copier)
         self._value_classes = {*value_classes, FrozenDict}
         #: By `id()`: a value, which keeps that id in use, and its copy.
         self._copies: dict[int, tuple[Any, Any]] = {}
@@ -106,16 +105,20 @@ class StandIns(Inactive):
         if cls in _STAND_IN_CLASSES:
             return self._set
         if cls is type:
-            return lambda value: _STAND_IN_CLASSES.get(value, value)
+            return self._class
         if cls is GenericAlias:
             return lambda value: _STAND_IN_CLASSES.get(value.__origin__, value)
-        if cls is _CACHE or cls is MethodType:
+        if cls is _CACHE:
             return self._noting_cache
         is_built_in = cls.__module__ in ("builtins", "itertools")
         if is_built_in and issubclass(cls, Iterator) and cls is not GeneratorType:
             return partial(_Items, watched)
         self._examine_class(cls)
         return None
+
+    def _class(self, cls: type) -> type:
+        self.replacers[cls]  # Its class methods may have caches.
+        return _STAND_IN_CLASSES.get(cls, cls)  # type: ignore[no-any-return]
 
     def _set(self, plain: Any) -> Any:
         """A set has one stand-in, so `is` and mutation keep their meaning."""
@@ -128,9 +131,8 @@ class StandIns(Inactive):
         return stand_in
 
     def _noting_cache(self, function: Any) -> Any:
-        found = getattr(function, "__func__", function)
-        if type(found) is _CACHE and not is_trusted(str(found.__module__)):
-            self._add_cache(found, found.cache_clear)
+        if not is_trusted(str(function.__module__)):
+            self._add_cache(function, function.cache_clear)
         return function
 
     def _add_cache(self, key: Any, clear: Callable[[], None]) -> None:
@@ -152,42 +154,52 @@ class StandIns(Inactive):
                     if type(member) is _CACHE:
                         self._noting_cache(member)
 
-    def copied(self, value: Any) -> Any:
+    def _copier(self, cls: type) -> Replacer:
+        replace = self.replacers[cls]
+        if cls is frozenset:
+            return lambda value: watched(self._copied(value))
+        is_collection = cls in (set, list) or (
+            issubclass(cls, tuple | dict) and not issubclass(cls, Id)
+        )
+        if is_collection or (
+            cls in self._value_classes and not issubclass(cls, Id | str | int | Enum)
+        ):
+            return self._copied
+        return None if issubclass(cls, Iterator) else replace
+
+    def _copied(self, value: Any) -> Any:
         """An equal value in which no plain set has an order. It shares all other parts."""
-        if type(value) in _ATOMS:
-            return value
         known = self._copies.get(id(value))
         if known is None:
             # A list may contain itself.
             self._copies[id(value)] = value, value
             made = self._copy(value)
+            if type(value) is set and made is value:
+                del self._copies[id(value)]
+                return self._set(value)
             self._copies[id(made)] = made, made
             known = self._copies[id(value)] = value, made
         return known[1]
 
+    def _part(self, value: Any) -> Any:
+        """Unlike an expression, a part may stay a plain set if it has no order."""
+        return self._copied(value) if type(value) is frozenset else constant(value)
+
     def _copy(self, value: Any) -> Any:
         cls = type(value)
-        replace = self.replacers[cls]
-        if cls is frozenset:
-            members = [*map(self.copied, value)]
-            is_orderless = len(members) < 2 and all(map(is_, members, value))
-            return value if is_orderless else _FrozenSet(members)
-        if cls is set and not _ATOMS.issuperset(map(type, value)):
-            return _Set(map(self.copied, value))
-        if replace and not isinstance(value, Iterator):
-            return replace(value)
+        if cls in _STAND_IN_CLASSES:
+            members = [*map(self._part, value)]
+            is_kept = (cls is set or len(members) < 2) and all(map(is_, members, value))
+            return value if is_kept else _STAND_IN_CLASSES[cls](members)
         if issubclass(cls, dict):
             return self._rebuilt(value, [*value.items()], partial(_with_items, value))
         if cls is list:
             return self._rebuilt(value, value, list)
-        if cls in self._value_classes or issubclass(cls, tuple):
-            _, parts_of, build = value_type(cls)
-            if parts_of:
-                return self._rebuilt(value, [*parts_of(value)], build)
-        return value
+        _, parts_of, build = value_type(cls)
+        return self._rebuilt(value, [*parts_of(value)], build) if parts_of else value
 
     def _rebuilt(self, value: Any, parts: list[Any], build: Callable[[list[Any]], Any]) -> Any:
-        copies = [*map(self.copied, parts)]
+        copies = [*map(self._part, parts)]
         if _has_cached_property(type(value)):
             self._add_cache(cached_property, self._copies.clear)
         elif all(map(is_, copies, parts)):

@@ -41,12 +41,8 @@ _ANNOTATIONS = ("annotation", "returns", "type_params")
 _SEARCHES = {*vars(tuple), *vars(frozenset), *vars(Mapping)} - {"union"}
 
 
-def tapped(code: CodeType, *, has_sites: bool) -> CodeType | None:
-    """The rewritten code of a function; None if it has no source.
-
-    Args:
-        has_sites: Also tap its comparisons, conditions and discarded results.
-    """
+def tapped(code: CodeType) -> CodeType | None:
+    """The rewritten code of a function; None if it has no source."""
     # A generator expression runs only once, and is rewritten with the function around it.
     if not code.co_flags & CO_OPTIMIZED or code.co_name == "<genexpr>":
         return None
@@ -55,21 +51,20 @@ def tapped(code: CodeType, *, has_sites: bool) -> CodeType | None:
     lines = linecache.getlines(code.co_filename) or linecache._getlines_from_code(code)  # type: ignore[attr-defined]
     source = Source(code.co_filename, "".join(lines))
     flags = code.co_flags & __future__.annotations.compiler_flag
-    return _file(source, flags, has_sites=has_sites).version_of(code)
+    return _file(source, flags).version_of(code)
 
 
 @lru_cache(maxsize=64)
-def _file(source: Source, flags: int, *, has_sites: bool) -> _File:
-    return _File(source, flags, has_sites=has_sites)
+def _file(source: Source, flags: int) -> _File:
+    return _File(source, flags)
 
 
 class _File:
     """Rewrites each top-level statement when one of its functions is first needed."""
 
-    def __init__(self, source: Source, flags: int, *, has_sites: bool) -> None:
+    def __init__(self, source: Source, flags: int) -> None:
         self._source = source
         self._flags = flags | ast.PyCF_ALLOW_TOP_LEVEL_AWAIT
-        self._has_sites = has_sites
         self._versions: dict[Any, CodeType] = {}
         self._waiting: list[Any] = []
         # The file may have been edited since its import.
@@ -79,7 +74,7 @@ class _File:
     def version_of(self, code: CodeType) -> CodeType | None:
         for statement in [each for each in self._waiting if code.co_firstlineno in _lines(each)]:
             self._waiting.remove(statement)
-            tapper = _SiteTapper(self._source) if self._has_sites else _ValueTapper()
+            tapper = _SiteTapper(self._source)
             module = _with_taps(self._compile(ast.Module([tapper.visit(statement)])), tapper.taps)
             self._versions |= {_key(each): each for each in nested_code(module)}
         return self._versions.get(_key(code))
@@ -287,8 +282,8 @@ class _SiteTapper(_ValueTapper):
     def _find_operands(self, node: ast.BoolOp) -> None:
         is_condition = node in self._conditions
         is_or = isinstance(node.op, ast.Or)
-        if problem := why_fixed(node, is_condition=is_condition):
-            self._send(node, FixedCondition(self._source, node, *problem), "is_reached")
+        if why := why_fixed(node, is_condition=is_condition):
+            self._send(node, FixedCondition(self._source, node, why), "is_reached")
         for operand, following in zip(node.values, (*node.values[1:], None), strict=True):
             self._wholes[operand] = self._wholes.get(node, node)
             if is_condition or (following and not is_or):
