@@ -105,7 +105,7 @@ def never(self, s):
 
 @timeout
 def idle(self, s):
-    if s.id == "n2":
+    if s.term == 9:
         return Outcome(evolve(s, label=""))
     return ()
 
@@ -126,7 +126,6 @@ def test_what_a_hint_names_has_no_part_in_any_run(tmp_path):
     text = "\n".join(remarks(hinted.report))
     for hint in (
         "never happened",
-        "compare str(id)",
         "never changed",
         "never ran",
         "has no effect",

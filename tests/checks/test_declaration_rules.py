@@ -387,8 +387,8 @@ def test_a_restart_that_does_nothing_is_no_step(command, write):
 
 
 def test_a_property_that_compares_an_id_with_its_name_is_named(command, write):
-    assert command("check", with_condition(write, 'not any(n.id == "n2" for n in nodes)')) == 21
-    assert "compare str(id) at mine.py:" in command.out
+    assert command("check", with_condition(write, 'not any(n.id == "n2" for n in nodes)')) == 75
+    assert "mine.py:" in command.err and "compare str(id)" in command.err
 
 
 @pytest.mark.ci

@@ -51,7 +51,7 @@ def harmless(views):
 
 class Model(Protocol):
     properties = (harmless,)
-    PAIRS = (frozenset({{1, 2}}),)
+    _PAIRS = (frozenset({{1, 2}}),)
 
     @property
     @functools.cache
@@ -94,7 +94,7 @@ DEPENDENT = {
     "method in built-in code": ("next(map(tuple, map(JOIN, [()])))", "JOIN = frozenset({1, 2}).union"),
     "class in built-in code": ("next(map(tuple, map(make, [(1, 2)])))", "make = frozenset[int]"),
     "class of a value": ("next(map(tuple, map(x.__class__, [(1, 2)])))", ""),
-    "inside a constant": ("[a for a, b in self.PAIRS][0]", ""),
+    "inside a constant": ("[a for a, b in self._PAIRS][0]", ""),
     "inside a mapping": ("next(itertools.chain(*BY.values()))", "BY = {'a': {1, 2}}"),
     "subclass": ("first(Group(x))", GROUP),
     "field of an object": ("first(Tally({1, 2}).seen)", TALLY),
@@ -150,7 +150,7 @@ def test_the_order_of_alternatives_is_no_dependence(load):
 
 @pytest.mark.parametrize(
     ("expression", "constants"),
-    [("min({1, 2})", ""), ("first(ALL)", "ALL = {1, 2}"), ("first(self.PAIRS[0])", "")],
+    [("min({1, 2})", ""), ("first(ALL)", "ALL = {1, 2}"), ("first(self._PAIRS[0])", "")],
 )
 def test_code_without_a_source_gets_no_pass_if_it_can_reach_a_set(load, expression, constants):
     source = PICKING.format(expression=expression, constants=constants)
@@ -264,12 +264,11 @@ def test_a_function_that_pytest_has_rewritten_is_watched():
 def test_a_property_may_not_depend_on_it(engine):
     @invariant()
     def arbitrary(views):
-        """The first node of the set is not ahead of the others."""
-        first = min({view.id for view in views}, key=len)
-        return all(views[first.number - 1].term <= view.term for view in views)
+        """Python iterates over small numbers in ascending order."""
+        return next(iter({view.id.number for view in views})) == 1
 
     with pytest.raises(ModelError, match=r"depends on the order.*arbitrary"):
-        check(variant(properties=(arbitrary,))(), engine=engine, go_on=True)
+        check(variant(properties=(arbitrary,))(), engine=engine)
 
 
 @pytest.mark.release

@@ -81,10 +81,15 @@ class Node:
 def mine(nodes):
     return len([n for n in nodes if {condition}]) < 9
 
+class Base(Protocol):
+    tie_break = None
+
 @frozen
-class Model(Protocol):
+class Model(Base):
     properties = (mine,)
     mode: str = "safe"
+
+    def tie_break(self): ...
 
     def initial(self, id):
         return Node(id)
@@ -92,7 +97,7 @@ class Model(Protocol):
     @timeout(when=lambda s: not s.term and {guard})
     def lead(self, s):
         {statement}
-        status = "failed" if s.term > 5 else "busy"
+        status = "failed" if s.term > len(self.mode) else "busy"
         log = (Entry(Role.LEADER, 1),)
         s = evolve(s, role=Role.LEADER, status=status, vote=s.id, votes=frozenset({{s.id}}))
         return Outcome(evolve(s, term=1, leads=True, log=log))
@@ -166,7 +171,7 @@ CORRECT = [
     "leader_of(n) == -1",
     "n.last == Pong() or n.vote == None",
     '("vote", n.id) in [("term", 1)]',
-    "list(n.log) == [] or n.votes == set() or n.log in [(), (1,)]",
+    "list(n.log) == [] or n.votes == set() or n.log in [(), ((Role.LEADER, 2),)]",
     "problem_of(n)",
     "n.vote or n.status and n.log",
     "n.role and n.leads",
@@ -221,6 +226,8 @@ def test_guards_and_handlers_are_watched_too(model, code):
         "[s, s.promoted()].pop()",
         "{}.setdefault(s, s.promoted())",
         "explain(s)",
+        "if self.tie_break: self.tie_break()",
+        'if getattr(self, "tie_break", None): pass',
     ],
 )
 def test_a_parameter_a_switch_and_a_call_with_an_effect_are_no_mistakes(model, statement):

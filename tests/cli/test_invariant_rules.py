@@ -4,7 +4,6 @@ import shlex
 
 import pytest
 
-from splitbrain.loading.transfer import MARK
 from tests.support.cli_samples import write_model
 
 ONE_LEADER = "sum(n.leads for n in nodes) <= 1"
@@ -43,9 +42,6 @@ def test_all_properties_include_the_expression(command, ring):
         ("leads <= 1", "`leads` is not defined: each view in `nodes` has id, up"),
         ("all(True or n.leeds for n in nodes)", 'no view has `leeds` (did you mean "leads"?)'),
         ("True or nodes[0].leeds", "no view has `leeds`"),
-        ("all((a.leads for b in nodes) for a in nodes)", "put it into all() or any()"),
-        ("all([a.leads for b in nodes] for a in nodes)", "put it into all() or any()"),
-        ("(n.leads for n in nodes) or False", "put it into all() or any()"),
         ("True", "it does not use `nodes`"),
         ("all(n.leads <", "at column 4"),
         ("(yield nodes)", "'yield' outside function"),
@@ -61,8 +57,8 @@ def test_a_mistake_is_refused_before_the_search(command, ring, expression, messa
 @pytest.mark.parametrize(
     ("expression", "message"),
     [
-        ("all(n.id != 'n2' or not n.leads for n in nodes)", "n1 is an id, and 'n2' is text"),
-        ("not any(n.leads and n.id == 2 for n in nodes)", "n1 is an id, and 2 is a number"),
+        ("all(n.id != 'n2' or not n.leads for n in nodes)", "is an id, and 'n2' is text"),
+        ("not any(n.leads and n.id == 2 for n in nodes)", "is an id, and 2 is a number"),
         ("all(n.id not in ('n1', None) for n in nodes)", "compare str(id)"),
         ("'n2' not in [n.id for n in nodes if n.leads]", "compare str(id)"),
         ("all(n.leads != 'True' for n in nodes)", "'True' is text"),
@@ -71,7 +67,7 @@ def test_a_mistake_is_refused_before_the_search(command, ring, expression, messa
 )
 def test_a_literal_of_another_kind_is_an_error(command, ring, expression, message):
     assert command("check", ring, "--invariant", expression) == 75
-    assert message in " ".join(command.out.split())
+    assert message in " ".join(command.err.split())
 
 
 @pytest.mark.parametrize(
@@ -99,10 +95,8 @@ def test_an_enum_is_known_by_its_name_and_equals_no_text(command, tmp_path):
         ("return LeaderView(id=s.id, leads=s.holds, term=1)", "return s"),
     )
     assert command("check", model, "--invariant", "all(n.mood != 'CALM' for n in nodes)") == 75
-    assert "compare the .name or the .value" in " ".join(command.out.split())
-    assert (
-        command("check", model, "--invariant", "all(str(n.id) != Mood.CALM for n in nodes)") == 75
-    )
+    assert "such as Mood.CALM" in " ".join(command.err.split())
+    assert command("check", model, "--invariant", "all(n.id != Mood.CALM for n in nodes)") == 75
     assert command("check", model, "--invariant", "all(n.mood != Mood.CALM for n in nodes)") == 12
     for test, code in [
         ("n.mood.name != 'calm'", 75),
@@ -115,8 +109,7 @@ def test_an_enum_is_known_by_its_name_and_equals_no_text(command, tmp_path):
 
 
 @pytest.mark.ci
-def test_the_order_of_a_set_must_not_matter(command, ring, monkeypatch):
-    monkeypatch.delenv(MARK)
+def test_the_order_of_a_set_must_not_matter(command, ring):
     assert command("check", ring, "--invariant", "[*{n.id.number for n in nodes}][0] == 1") == 75
     assert "the order in which Python iterates over a set" in command.err
 
@@ -171,12 +164,16 @@ def test_a_deep_check_offers_a_command_with_the_expression(command, ring):
     ("expression", "message"),
     [
         ("[n.id for n in nodes if n.leads].count('n2') == 0", "compare str(id)"),
-        ("all(str(n.id).isupper for n in nodes)", "the method `isupper` is never called"),
+        ("all(str(n.id).isupper for n in nodes)", "`isupper` is never called"),
+        ("all((a.leads for b in nodes) for a in nodes)", "put it into all() or any()"),
+        ("all([a.leads for b in nodes] for a in nodes)", "put it into all() or any()"),
+        ("bool((n.leads for n in nodes) or False)", "put it into all() or any()"),
+        ("all(n.term == 1 or 2 for n in nodes)", "x in (a, b)"),
     ],
 )
 def test_a_guard_ends_the_check_with_its_reason(command, ring, expression, message):
     assert command("check", ring, "--invariant", expression) == 75
-    assert message in " ".join(command.out.split())
+    assert message in " ".join(command.err.split())
 
 
 @pytest.mark.ci

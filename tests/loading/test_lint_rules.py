@@ -277,7 +277,7 @@ def test_a_property_that_is_not_listed_is_reported(monkeypatch, has_source):
 
     prop = stays if has_source else evolve(stays, function=partial(stays.function))
     monkeypatch.setattr(lint, "unlisted", lambda model: {"stays": prop})
-    assert subjects(lint._ineffective_properties(Base)) == ["stays"]
+    assert subjects(lint._unlisted_properties(Base)) == ["stays"]
 
 
 def test_a_property_of_a_derived_class_is_reported_at_the_list_of_properties(monkeypatch):
@@ -292,4 +292,4 @@ def test_a_property_of_a_derived_class_is_reported_at_the_list_of_properties(mon
     derived = Derived(**asdict(stays, recurse=False))
     monkeypatch.setattr(lint, "unlisted", lambda model: {"stays": derived})
     monkeypatch.setattr(lint, "finding_in", lambda model, attribute, *_: attribute)
-    assert [*lint._ineffective_properties(Base)] == ["properties"]
+    assert [*lint._unlisted_properties(Base)] == ["properties"]

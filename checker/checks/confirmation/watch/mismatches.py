@@ -91,7 +91,7 @@ def mistake(
         # If another part differs with reason, the mistaken one has decided nothing.
         if reasons and all(reasons):
             problems.add(reasons[0])
-    return min(problems, default="")
+    return max(problems, default="")
 
 
 def _parts(left: Any, right: Any, place: tuple[int, ...] = ()) -> Iterator[tuple[Any, Any, Any]]:
@@ -156,25 +156,25 @@ def _may_be_mixed(left: Any, right: Any, written: Written, known: KnownValues) -
     fields = known.fields(written.fields)
     if is_held(fields, left, right):
         return True
+    for value in (left, right):
+        if type(value) is str and value in written.texts:
+            return known.has_text(value)
     others = [value for value in (left, right) if not is_held(fields, value)]
-    for value in others:
-        if type(value) is str and (value in written.texts or not written.is_direct):
-            if known.has_text(value):
-                return True
-            if value in written.texts:
-                return False
-        elif not written.is_direct and _may_be_default(value, known):
-            return True
+    if not written.is_direct and any(_may_be_default(value, known) for value in others):
+        return True
     if len(others) < 2:
         return False
-    # Nothing is known about the origin of either value.
-    return not written.has_literal or is_held(known.fields(), left, right)
+    # Nothing is known about the origin of either value, but no field holds a list or a dict.
+    are_values = {type(left), type(right)}.isdisjoint({list, dict})
+    return not written.has_literal or (are_values and is_held(known.fields(), left, right))
 
 
 def _may_be_default(value: Any, known: KnownValues) -> bool:
     """Whether a function may return it in place of a result, as it may return None."""
     if isinstance(value, Enum | bool) or known.is_record(value):
         return True
+    if isinstance(value, str):
+        return known.has_text(value)
     return value <= 0 if isinstance(value, int | float) else value == ()
 
 

@@ -10,7 +10,7 @@ from enum import Enum, Flag, auto
 from functools import cached_property
 from inspect import isroutine
 from os.path import basename
-from types import ModuleType, NoneType
+from types import NoneType
 from typing import Any, NamedTuple
 
 from splitbrain.checks.confirmation.watch.known_values import KnownValues
@@ -119,7 +119,10 @@ class Condition(Site):
         super().__init__(source, node)
         self._decides = decides
         self._is_read = isinstance(node, ast.Name | ast.Attribute | ast.Subscript)
-        self._name = getattr(node, "attr", None) or getattr(node, "id", None)
+        self._name = getattr(node, "attr", None) or getattr(node, "id", "")
+        if isinstance(node, ast.Lambda):
+            self._name = "<lambda>"
+        self._has_items = False
         self._is_field = isinstance(node, ast.Attribute)
 
     def tests(self, value: Any) -> Any:
@@ -132,6 +135,8 @@ class Condition(Site):
         return value
 
     def tests_items(self, items: Any) -> Any:
+        """The argument of `all` or `any`."""
+        self._has_items = True
         if self.is_open and isinstance(items, Iterator):
             return map(self.tests, items)
         if self.is_open and type(items) in (tuple, list):
@@ -149,11 +154,14 @@ class Condition(Site):
         return ""
 
     def _why_never_false(self, value: Any) -> str:
-        """A variable may hold a function or a member, and otherwise None."""
-        if isroutine(value):
-            is_method = not isinstance(getattr(value, "__self__", None), ModuleType | NoneType)
-            is_named = value.__name__ == self._name or not self._is_read
-            return why_uncalled(value) if is_named or (is_method and not self._is_field) else ""
+        """Only a function or a member that the expression names counts. A variable may be None too."""
+        if isroutine(value) and value.__name__ == self._name:
+            # A base class may declare an optional method as None.
+            bases = type(getattr(value, "__self__", None)).__mro__
+            is_optional = any(vars(base).get(self._name, ...) is None for base in bases)
+            return "" if is_optional else why_uncalled(value)
+        if isroutine(value) and self._has_items:
+            return why_uncalled(value)
         if isinstance(value, Iterator) and not self._is_read:
             return "it is no truth value: put it into all() or any()"
         if isinstance(value, Enum) and value.name == self._name:
@@ -164,14 +172,13 @@ class Condition(Site):
         has_verdicts = any(cls is bool for cls, _ in self._seen)
         if isinstance(value, Enum) and isinstance(value, str):
             return _WHOLE_COMPARISON if has_verdicts else ""
-        if isinstance(value, str):
-            if has_verdicts or (" " in value and not self._is_read):
-                return f"{value!r} counts as true. If it is {_EXPLANATION}"
+        if isinstance(value, str) and (has_verdicts or (" " in value and not self._is_read)):
+            return f"{value!r} counts as true. If it is {_EXPLANATION}"
         if type(value) in (tuple, list) and type(value[0]) is bool and not self._is_read:
             return "it is no truth value: put it into all() or any()"
         is_symbol = isinstance(value, Id | Enum) and not isinstance(value, Flag | int)
         if is_symbol and self._is_field and self._decides:
-            classes = set[type]().union(*known.fields([str(self._name)]))
+            classes = set[type]().union(*known.fields([self._name]))
             if classes and all(issubclass(each, Id | Enum) for each in classes):
                 return "compare it with a value"
         return ""
@@ -244,7 +251,7 @@ def why_fixed(node: ast.BoolOp, *, is_condition: bool) -> str:
 def is_literal(node: ast.expr) -> bool:
     """Whether it is a constant, a member such as `Role.LEADER`, or a collection of these."""
     match node:
-        case ast.Constant() | ast.UnaryOp(operand=ast.Constant()):
+        case ast.Constant() | ast.UnaryOp(operand=ast.Constant()) | ast.Dict([]):
             return True
         case ast.Tuple(items) | ast.List(items) | ast.Set(items):
             return all(map(is_literal, items))
