@@ -37,6 +37,6 @@ under which the code ran.
 
 **Confirmation.** Before a report, `stepping/live_run.py` repeats each counterexample on fresh nodes,
 which stay alive for the whole run. Before "holds", `stepping/key_test.py` also tests that inputs which
-lead to the same key lead to the same behaviour. `comparisons/` refuses a property that compares a field
-of a view with a value that it can never equal.
+lead to the same key lead to the same behaviour. `stepping/adapter_calls.py` offers a sample of the
+steps to `checks/confirmation/watch/`, which finds the comparisons that cannot be true.
 """

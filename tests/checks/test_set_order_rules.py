@@ -15,6 +15,7 @@ from splitbrain.checks.confirmation.watch import calls
 from splitbrain.checks.confirmation.watch.orders import Order
 from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.errors import ModelError
+from splitbrain.models.bully.model import Bully
 from splitbrain.semantics.stop_reason import StopReason
 from tests.support.counting import engines, variant
 from tests.tiers.markers import marked
@@ -69,6 +70,15 @@ class Model(Protocol):
 TALLY = (
     "@dataclasses.dataclass\nclass Tally:\n  seen: set = dataclasses.field(default_factory=set)\n"
 )
+WALK = """
+def walk(items):
+    yield from set(items)
+
+def head(items):
+    cycle = [items]
+    cycle.append(cycle)
+    return next(items)
+"""
 GROUP = "class Group(frozenset): pass\n"
 
 #: By name: an expression, and the constants that it needs.
@@ -88,6 +98,8 @@ DEPENDENT = {
     "default": ("head()", "def head(pairs=({1, 2},)):\n  return next(map(tuple, pairs))"),
     # The first call fills the cache, so the second reads no order.
     "cache": ("cached() == 3 and s.id.number == 2", ""),
+    "cache without a name": ("HEAD()", "HEAD = functools.partial(cached)"),
+    "suspended generator": ("suspended(x)", f"{WALK}def suspended(x):\n  return head(walk(x))"),
     "cached property of the model": ("self.head", ""),
     "cached property of a state": ("s.head", ""),
     "operator in built-in code": ("next(map(tuple, map(operator.or_, [x], [x])))", ""),
@@ -117,6 +129,8 @@ INDEPENDENT = {
         f"{TALLY}def tally():\n  t = Tally()\n  t.seen.add(1)\n  t.seen |= {{2}}\n  t.seen.add(3)\n"
         "  return t == Tally({1, 2, 3})",
     ),
+    "copy of a constant": ("copy.copy(ALL).pop() and len(ALL)", "ALL = {1}"),
+    "inner cache": ("functools.cache(lambda: min(x))()", ""),
     "lock": ("LOCK.locked()", "import threading\nLOCK = threading.Lock()"),
     "library": ("nx.is_connected(nx.complete_graph(x))", "import networkx as nx"),
 }
@@ -192,6 +206,19 @@ def test_the_model_is_left_as_it_was(load):
     assert "__iter__" not in vars(module.Group)
     assert not sys.monitoring.get_tool(4)
     assert bool(gc.get_freeze_count()) == bool(frozen_objects)
+
+
+def test_a_cache_that_the_model_does_not_use_is_kept(load):
+    module = load(PICKING.format(expression="min(x)", constants="cached()"))
+    check(module.Model(nodes=1), engine="reference").assert_holds()
+    assert module.cached.cache_info().currsize == 1
+
+
+def test_a_patch_of_a_shipped_model_is_watched(monkeypatch):
+    initial = Bully.initial
+    monkeypatch.setattr(Bully, "initial", lambda self, id: next(iter({0, 1})) or initial(self, id))
+    with pytest.raises(ModelError, match="depends on the order"):
+        check(Bully(nodes=2), engine="reference")
 
 
 def test_calls_beyond_the_further_orders_are_repeated_once(picking, monkeypatch):
@@ -274,8 +301,8 @@ def test_a_property_may_not_depend_on_it(engine):
 @pytest.mark.release
 @pytest.mark.parametrize("model", entry_points(group="splitbrain.models"), ids=lambda m: m.name)
 def test_no_shipped_model_depends_on_set_order(model, monkeypatch, capsys):
-    monkeypatch.setattr(confirm, "is_shipped_check", lambda *_: False)
-    monkeypatch.setattr(calls, "is_shipped", lambda *_: False)
+    for module in (confirm, calls):
+        monkeypatch.setattr(module, "has_users_code", lambda *_: True)
     # Their comparisons are watched too.
     monkeypatch.setattr("splitbrain.spec.ownership.Ownership.is_users", lambda *_: True)
     report = check(model.load()(), all_properties=True, go_on=True, search="random", walks=200)

@@ -33,9 +33,9 @@ from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.testbeds import Testbed
+from splitbrain.search.reductions.verified import has_users_code
 from splitbrain.search.runs import Run
 from splitbrain.search.side_hunt.schedule import with_findings
-from splitbrain.search.sources import is_shipped_check
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import run_until_stopped
@@ -193,7 +193,7 @@ class _Coordinator:
         if self._is_watched or self.findings or self._request.is_deep:
             return
         self._is_watched = True
-        if is_shipped_check(plan.protocol, plan.properties):
+        if not has_users_code(plan.protocol, plan.properties):
             return
         # Imported late, because shipped models need no parser.
         from splitbrain.checks.confirmation.watch.calls import Record, watch_calls

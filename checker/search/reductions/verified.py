@@ -19,6 +19,7 @@ from splitbrain.search.sources import is_shipped_check
 from splitbrain.semantics.system import System
 from splitbrain.spec.ownership import BY_LOCATION, Owner
 from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
 
 _PACKAGES = ("splitbrain.models.", "splitbrain.properties")
 
@@ -37,7 +38,18 @@ def is_verified(system: System, properties: Sequence[Property], reductions: Set[
 
 def is_patched(module: str) -> bool:
     """Whether a model has a function or a mock that is not in its files, and so not in its digest."""
-    for name in _modules(module):
+    return _has_foreign_member(_modules(module))
+
+
+def has_users_code(protocol: Protocol, properties: Sequence[Property] = ()) -> bool:
+    """Whether a user has written these, or has patched the model's classes. It parses no file."""
+    modules = {cls.__module__ for cls in type(protocol).__mro__}
+    shipped = [name for name in modules if name.startswith(_PACKAGES)]
+    return not is_shipped_check(protocol, properties) or _has_foreign_member(shipped)
+
+
+def _has_foreign_member(modules: Sequence[str]) -> bool:
+    for name in modules:
         members = [*vars(sys.modules[name]).values()]
         for cls in [each for each in members if isinstance(each, type)]:
             if cls.__module__ == name:

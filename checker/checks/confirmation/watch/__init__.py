@@ -9,11 +9,12 @@ This finds two kinds of mistake that Python accepts, and that would earn a wrong
 `calls.py` chooses the calls and repeats them on the model itself. `rewriting.py` replaces the code of
 each function that starts by the version of `taps.py`, in which every expression passes its value on:
 
-    if s.role == "leader":        if SITE.equals(constant(watched(s).role)) ...
+    s.role == "leader"    becomes    SITE.left(constant(watched(s).role)) == SITE.equals("leader")
 
 Every value goes to `stand_ins.py`, which replaces a set by one that iterates in an order of
-`orders.py`. It therefore does not matter what makes a set, or what reads it. An order that was read
-before the check, as by the constant `list(PEERS)`, is an input of the check.
+`orders.py`. It therefore does not matter what makes a set, or what reads it, and `caches.py` keeps a
+cache from answering instead. An order that was read before the check, as by the constant
+`list(PEERS)`, is an input of the check.
 
 The operands of comparisons also go to `comparisons.py`, and conditions and discarded results to
 `sites.py`. A site is judged after all calls, so one value that makes sense there clears it. What the

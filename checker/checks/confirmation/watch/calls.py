@@ -1,28 +1,25 @@
 """Chooses the calls of a search that are watched, repeats them, and reports what they show."""
 
+import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from itertools import chain, zip_longest
 from typing import Any, NamedTuple
 
+from splitbrain.checks.confirmation.watch.caches import Caches
 from splitbrain.checks.confirmation.watch.known_values import KnownValues
 from splitbrain.checks.confirmation.watch.orders import MAX_ORDERS, Order
 from splitbrain.checks.confirmation.watch.rewriting import Rewriting
 from splitbrain.checks.confirmation.watch.sites import Caller, Evidence
-from splitbrain.checks.confirmation.watch.stand_ins import (
-    INACTIVE,
-    STAND_INS,
-    StandIns,
-    constant,
-    watched,
-)
+from splitbrain.checks.confirmation.watch.stand_ins import INACTIVE, STAND_INS, StandIns, constant
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import on_exit, pause_garbage_collection, restoring, set_attribute
 from splitbrain.loading.expressions import register_source
 from splitbrain.search.determinism import behaviour, holds, place_of
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.sources import is_shipped
+from splitbrain.search.reductions.verified import has_users_code
+from splitbrain.search.sources import model_files
 from splitbrain.semantics.calls.invoke import place
 from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.system import System
@@ -104,6 +101,9 @@ class _Watch:
         # The copies stay alive, so collections would only traverse the heap.
         pause_garbage_collection()
         self.evidence = Evidence()
+        self.caches = Caches()
+        for module in model_files(self._model, self._properties):
+            self.caches.suspect(vars(sys.modules[module]).values())
         ownership = ownership_of(self._model, properties=self._properties)
         self.rewriting = Rewriting(ownership, self.evidence)
 
@@ -142,7 +142,7 @@ def _property_calls(record: Record, most: int) -> Iterator[list[_Call]]:
 def _model_calls(system: System, most: int) -> Iterator[list[_Call]]:
     """The tests of shipped models cover their functions, and real code is no function of its state."""
     histories = {fold.name for fold in system.folds}
-    is_own = system.subject.is_pure and not is_shipped(type(system.protocol))
+    is_own = system.subject.is_pure and has_users_code(system.protocol)
     for function in system.model_cache.all_calls():
         if is_own or (function.what in histories and not function.handler):
             made = [*function.results.values(), *function.sampled]
@@ -158,7 +158,8 @@ class _Repeater:
         self._monitor = record.monitor
         self._rewriting = watch.rewriting
         self._evidence = watch.evidence
-        self._stand_ins = StandIns(self._system.model_cache.value.classes)
+        self._stand_ins = StandIns(self._system.model_cache.value.classes, watch.caches)
+        self._caches = watch.caches
         self._active = self._stand_ins if varies_sets else INACTIVE
         # These calls are not the search's, so they are no test of the fields that it has merged.
         set_attribute(self._system.merged_views, "is_testing", False)
@@ -167,7 +168,16 @@ class _Repeater:
             on_exit(_truncate, function.results, len(function.results))
 
     def repeat(self, calls: Sequence[_Call]) -> str:
-        """Repeat each call of one function, and those that read an order in further orders."""
+        """Repeat each call of one function, and those that read an order in further orders.
+
+        Returns why the order could not be varied, or "".
+        """
+        doubt = self._repeat_in_orders(calls)
+        while self._caches.add_used():
+            doubt = self._repeat_in_orders(calls)
+        return doubt
+
+    def _repeat_in_orders(self, calls: Sequence[_Call]) -> str:
         by_readers = defaultdict(list)
         for index, call in enumerate(calls):
             result, order = self._result(call, index % _FIRST_ORDERS)
@@ -189,7 +199,7 @@ class _Repeater:
         return ""
 
     def _result(self, call: _Call, number: int) -> tuple[Any, Order]:
-        """The result in one order, once no function and no cache has escaped that order."""
+        """The result in one order, once no function has escaped the rewriting."""
         stand_ins = self._stand_ins
         is_property = isinstance(call.function, Property)
         self._evidence.caller = (
@@ -204,9 +214,10 @@ class _Repeater:
                 result = self._rewriting.call(function, bool)
                 stand_ins.order = None
                 stand_ins.release_values()
-                must_repeat = self._rewriting.catch_up() or stand_ins.has_new_cache
+                must_repeat = self._rewriting.catch_up()
                 if must_repeat or order.readers:
-                    stand_ins.clear_caches()
+                    self._caches.clear()
+                    stand_ins.forget_cached_properties()
                 if not must_repeat:
                     return result, order
         finally:
@@ -215,7 +226,6 @@ class _Repeater:
     def _prepared(self, call: _Call) -> Callable[[], Any]:
         arguments = map(constant, call.arguments)
         if isinstance(call.function, Property):
-            watched(call.function.function)
             return partial(holds, self._system, self._monitor, call.function, *arguments)
         return partial(call.function.compute, *arguments)
 

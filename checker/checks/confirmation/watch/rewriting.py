@@ -6,14 +6,15 @@ No list says which modules matter: `sys.monitoring` names each function that sta
 import dis
 import gc
 import sys
+from collections import Counter
 from collections.abc import Callable
 from contextvars import ContextVar
 from threading import RLock
 from types import CodeType, FrameType, FunctionType
 from typing import Any
 
+from splitbrain.checks.confirmation.watch.caches import is_trusted
 from splitbrain.checks.confirmation.watch.sites import Evidence
-from splitbrain.checks.confirmation.watch.stand_ins import is_trusted
 from splitbrain.checks.confirmation.watch.taps import tapped
 from splitbrain.host.undo import hold, on_exit, set_attribute
 from splitbrain.loading.fingerprint import nested_code
@@ -22,6 +23,8 @@ from splitbrain.spec.ownership import Ownership
 
 #: The ids of `sys.monitoring` that Python has assigned to no kind of tool.
 _TOOLS = (4, 3)
+#: The most functions with one code that are rewritten. Code without a source may make ever more.
+MAX_ATTEMPTS = 2_000
 #: All threads share the code of a function.
 _LOCK = RLock()
 #: Tells which modules are rewritten in the running call. It is None outside a call.
@@ -40,6 +43,7 @@ class Rewriting:
         self._frames: dict[int, FrameType] = {}
         #: By `id()`: the code that is rewritten, or that cannot be.
         self._settled: dict[int, CodeType] = {}
+        self._attempts = Counter[CodeType]()
         hold(_LOCK)
         monitoring = sys.monitoring
         tool = next((each for each in _TOOLS if not monitoring.get_tool(each)), None)
@@ -95,7 +99,8 @@ class Rewriting:
         function = _function_of(frame)
         is_users = self._ownership.is_users(str(frame.f_globals.get("__name__")))
         version = tapped(frame.f_code)
-        if function is None or version is None:
+        self._attempts[frame.f_code] += 1
+        if function is None or version is None or self._attempts[frame.f_code] > MAX_ATTEMPTS:
             return False
         set_attribute(function, "__code__", version)
         for code in nested_code(version):
@@ -117,7 +122,9 @@ class Rewriting:
 
 def _function_of(frame: FrameType) -> FunctionType | None:
     """A frame has no attribute for its function, but refers to it once the call has ended."""
-    functions = (each for each in gc.get_referents(frame) if type(each) is FunctionType)
+    functions = (
+        each for each in gc.get_referents(frame.f_generator or frame) if type(each) is FunctionType
+    )
     return next((each for each in functions if each.__code__ is frame.f_code), None)
 
 

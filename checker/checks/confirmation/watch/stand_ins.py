@@ -4,7 +4,6 @@ Rewritten code passes the value of each expression through `watched` or `constan
 rewritten, but it gets its sets from such values, and returns them in such values or in an iterator.
 """
 
-import gc
 import sys
 from collections.abc import Callable, Collection, Iterator
 from contextvars import ContextVar
@@ -15,15 +14,14 @@ from operator import is_
 from types import GeneratorType, GenericAlias
 from typing import Any
 
+from splitbrain.checks.confirmation.watch.caches import CACHE, Caches
 from splitbrain.checks.confirmation.watch.orders import Order
 from splitbrain.host.undo import on_exit
 from splitbrain.spec.frozen_dict import FrozenDict
-from splitbrain.spec.ownership import BY_LOCATION, Owner
 from splitbrain.spec.values import Id, value_type
 
 #: The most values whose copies are kept from one call to the next.
 MAX_COPIES = 200_000
-_CACHE = type(cache(len))
 
 type Replacer = Callable[[Any], Any] | None
 
@@ -69,31 +67,27 @@ def constant(value: Any) -> Any:
 class StandIns(Inactive):
     """Makes the stand-ins, until the enclosing undo scope ends."""
 
-    def __init__(self, value_classes: Collection[type]) -> None:
+    def __init__(self, value_classes: Collection[type], caches: Caches) -> None:
         self.replacers = _Replacers(self._replacer)
         self.copiers = _Replacers(self._copier)
         self._value_classes = {*value_classes, FrozenDict}
         #: By `id()`: a value, which keeps that id in use, and its copy.
         self._copies: dict[int, tuple[Any, Any]] = {}
         self._sets: dict[int, tuple[Any, Any]] = {}
-        #: For each cache that the calls use, the function that empties it.
-        self._caches: dict[Any, Callable[[], None]] = {}
-        #: Whether a cache has been found, which may have answered the latest call.
-        self.has_new_cache = False
+        self._caches = caches
+        self._has_cached_properties = False
         self._patched: list[tuple[type, str]] = []
         on_exit(self._restore)
 
     def _restore(self) -> None:
-        self.clear_caches()
         for cls, name in self._patched:
             if name in vars(cls):
                 delattr(cls, name)
 
-    def clear_caches(self) -> None:
-        """Forget every result that may depend on an order."""
-        self.has_new_cache = False
-        for clear in self._caches.values():
-            clear()
+    def forget_cached_properties(self) -> None:
+        """Let the next call get new copies, if those of this one may have cached a result."""
+        if self._has_cached_properties:
+            self._copies.clear()
 
     def release_values(self) -> None:
         """Between two calls, free the values of earlier ones."""
@@ -108,8 +102,8 @@ class StandIns(Inactive):
             return self._class
         if cls is GenericAlias:
             return lambda value: _STAND_IN_CLASSES.get(value.__origin__, value)
-        if cls is _CACHE:
-            return self._noting_cache
+        if cls is CACHE:
+            return self._caches.name
         is_built_in = cls.__module__ in ("builtins", "itertools")
         if is_built_in and issubclass(cls, Iterator) and cls is not GeneratorType:
             return partial(_Items, watched)
@@ -130,16 +124,6 @@ class StandIns(Inactive):
             _assign(stand_in, plain)
         return stand_in
 
-    def _noting_cache(self, function: Any) -> Any:
-        if not is_trusted(str(function.__module__)):
-            self._add_cache(function, function.cache_clear)
-        return function
-
-    def _add_cache(self, key: Any, clear: Callable[[], None]) -> None:
-        if key not in self._caches:
-            self._caches[key] = clear
-            self.has_new_cache = True
-
     def _examine_class(self, cls: Any) -> None:
         """Let a subclass of a set follow the order, and find the caches that run without a name."""
         for plain in _STAND_IN_CLASSES:
@@ -148,22 +132,15 @@ class StandIns(Inactive):
                     self._patched.append((cls, name))
                     setattr(cls, name, getattr(_STAND_IN_CLASSES[plain], name))
         for base in cls.__mro__:
-            if not is_trusted(str(base.__module__)):
-                members = [*vars(base).values()]
-                for member in (*members, *gc.get_referents(*members)):
-                    if type(member) is _CACHE:
-                        self._noting_cache(member)
+            self._caches.suspect(vars(base).values())
 
     def _copier(self, cls: type) -> Replacer:
         replace = self.replacers[cls]
         if cls is frozenset:
             return lambda value: watched(self._copied(value))
-        is_collection = cls in (set, list) or (
-            issubclass(cls, tuple | dict) and not issubclass(cls, Id)
-        )
-        if is_collection or (
-            cls in self._value_classes and not issubclass(cls, Id | str | int | Enum)
-        ):
+        is_value = cls in self._value_classes or issubclass(cls, tuple)
+        is_atom = issubclass(cls, Id | str | int | Enum)
+        if (is_value and not is_atom) or cls in (set, list) or issubclass(cls, dict):
             return self._copied
         return None if issubclass(cls, Iterator) else replace
 
@@ -201,17 +178,10 @@ class StandIns(Inactive):
     def _rebuilt(self, value: Any, parts: list[Any], build: Callable[[list[Any]], Any]) -> Any:
         copies = [*map(self._part, parts)]
         if _has_cached_property(type(value)):
-            self._add_cache(cached_property, self._copies.clear)
+            self._has_cached_properties = True
         elif all(map(is_, copies, parts)):
             return value
         return build(copies)
-
-
-@cache
-def is_trusted(module: str) -> bool:
-    """Whether the results of a module's functions depend on no order but that of their arguments."""
-    is_shipped_property = module.startswith("splitbrain.properties")
-    return is_shipped_property or BY_LOCATION.owner(module) in (Owner.STANDARD, Owner.ENGINE)
 
 
 @cache
@@ -276,6 +246,10 @@ class _Set(set[Any], metaclass=_StandInClass):
 
     def __repr__(self) -> str:
         return f"{{{', '.join(map(repr, self))}}}" if self else "set()"
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # A copy must not write to the original.
+        return set, ([*set.__iter__(self)],)
 
     def pop(self) -> Any:
         for member in self:
