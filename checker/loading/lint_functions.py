@@ -105,8 +105,10 @@ def _wrong_results(
 
 def _discarded_copies(protocol: type[Protocol], method: Any) -> Iterator[LintFinding]:
     for function, tree in reachable(protocol, method):
-        for node in own_nodes(tree):
-            if isinstance(node, ast.Expr) and _callee(protocol, function, node.value) in _COPIERS:
+        # A copy may be made only for the exception of a validator.
+        attempts = [node.body for node in own_nodes(tree) if isinstance(node, ast.Try)]
+        for node in (each for each in own_nodes(tree) if isinstance(each, ast.Expr)):
+            if _callee(protocol, function, node.value) in _COPIERS and [node] not in attempts:
                 yield finding_at(function, node, "mutation", f"this call {DISCARDED_COPY}")
 
 

@@ -59,6 +59,10 @@ class Model(Protocol):
     def head(self):
         return first({{1, 2}})
 
+    @functools.cached_property
+    def deputy(self):
+        return first({{1, 2}})
+
     def initial(self, id):
         return Node(id)
 
@@ -66,6 +70,9 @@ class Model(Protocol):
     def pick(self, s):
         x = s.members
         return Outcome(attrs.evolve(s, picked={expression}))
+
+if "SLOTS" in dir():
+    Model = attrs.frozen(Model)
 """
 TALLY = (
     "@dataclasses.dataclass\nclass Tally:\n  seen: set = dataclasses.field(default_factory=set)\n"
@@ -100,7 +107,9 @@ DEPENDENT = {
     "cache": ("cached() == 3 and s.id.number == 2", ""),
     "cache without a name": ("HEAD()", "HEAD = functools.partial(cached)"),
     "suspended generator": ("suspended(x)", f"{WALK}def suspended(x):\n  return head(walk(x))"),
-    "cached property of the model": ("self.head", ""),
+    "cache of a property": ("self.head", ""),
+    "cached property of the model": ("self.deputy", ""),
+    "cached property in a slot": ("self.deputy", "SLOTS = True"),
     "cached property of a state": ("s.head", ""),
     "operator in built-in code": ("next(map(tuple, map(operator.or_, [x], [x])))", ""),
     "method in built-in code": ("next(map(tuple, map(JOIN, [()])))", "JOIN = frozenset({1, 2}).union"),
@@ -131,6 +140,7 @@ INDEPENDENT = {
     ),
     "copy of a constant": ("copy.copy(ALL).pop() and len(ALL)", "ALL = {1}"),
     "inner cache": ("functools.cache(lambda: min(x))()", ""),
+    "pattern": ("kind(1)", "def kind(n):\n  match n:\n    case 1 | 2: return min({1, 2})"),
     "lock": ("LOCK.locked()", "import threading\nLOCK = threading.Lock()"),
     "library": ("nx.is_connected(nx.complete_graph(x))", "import networkx as nx"),
 }
@@ -208,6 +218,17 @@ def test_the_model_is_left_as_it_was(load):
     assert bool(gc.get_freeze_count()) == bool(frozen_objects)
 
 
+def test_a_set_in_the_object_of_a_library_is_varied(picking, tmp_path, monkeypatch):
+    """`format` stands for its compiled code."""
+    (tmp_path / "site-packages").mkdir()
+    source = "class Box:\n  def __init__(self): self.items = {1, 2}\nBOX = Box()"
+    (tmp_path / "site-packages" / "boxes.py").write_text(source)
+    monkeypatch.syspath_prepend(tmp_path / "site-packages")
+    with pytest.raises(ModelError, match=DEPENDS):
+        picking("'{0.items}'.format(BOX)", "from boxes import BOX")
+    assert type(sys.modules.pop("boxes").BOX.items) is set
+
+
 def test_a_cache_that_the_model_does_not_use_is_kept(load):
     module = load(PICKING.format(expression="min(x)", constants="cached()"))
     check(module.Model(nodes=1), engine="reference").assert_holds()
@@ -280,7 +301,7 @@ def test_each_member_of_a_larger_set_comes_first(size):
 def test_a_function_that_pytest_has_rewritten_is_watched():
     def tick(self, s):
         assert s.term < 2
-        return Outcome(evolve(s, term=min(set(self.others(s)), key=len).number))
+        return Outcome(evolve(s, term=next(iter({1, 2}))))
 
     with pytest.raises(ModelError, match="depends on the order"):
         check(variant(tick=tick, ready=lambda self, s: not s.term)(), engine="reference")

@@ -40,6 +40,14 @@ class Pong: ...
 LAST_TERM = 2
 IS_LENIENT = True
 NO_LIMIT = 0
+IS_SET = 1
+
+class Unanswerable:
+    def __eq__(self, other):
+        return False
+
+    def __ne__(self, other):
+        raise TypeError
 
 def explain(n):
     return n.term < 1 or "too high"
@@ -127,6 +135,8 @@ MISTAKES = {
     "n.status == Role.LEADER": "compare two members",
     "n.id == 2": NAME,
     "n.id == 0": NAME,
+    "n in n.votes": r"compare its \.id",
+    "n.term == (2 or 1)": WHOLE,
     '"n2" in n.votes': NAME,
     'n.term == "1"': "convert one",
     "n.status == n.term": "convert one",
@@ -153,7 +163,7 @@ MISTAKES = {
     "n.role == (Role.LEADER or Role.FOLLOWER)": WHOLE,
     "{m.role is Role.LEADER or Role.FOLLOWER for m in nodes}": WHOLE,
     "n.role != Role.LEADER or n.role != Role.FOLLOWER": "not in",
-    "n.leads or True": "remove that",
+    "n.leads or True": "remove that operand",
     "n.leads or n.role": "compare it with a value",
     'n.term < 5 or "too high"': EXPLANATION,
     "all(explain(m) for m in nodes)": EXPLANATION,
@@ -172,6 +182,11 @@ CORRECT = [
     "n.last == Pong() or n.vote == None",
     '("vote", n.id) in [("term", 1)]',
     "list(n.log) == [] or n.votes == set() or n.log in [(), ((Role.LEADER, 2),)]",
+    "n.log == [] or n.log == () or n.vote in (None, 0)",
+    '(lambda size: size == "majority")(2)',
+    "(lambda explain=explain: explain and n.leads)()",
+    "n.term == 1 or IS_SET",
+    "Unanswerable() == n.term or (Unanswerable(), 1) == (n.term, 2)",
     "problem_of(n)",
     "n.vote or n.status and n.log",
     "n.role and n.leads",
@@ -226,6 +241,7 @@ def test_guards_and_handlers_are_watched_too(model, code):
         "[s, s.promoted()].pop()",
         "{}.setdefault(s, s.promoted())",
         "explain(s)",
+        "try: evolve(s, term=1)\n        except ValueError: pass",
         "if self.tie_break: self.tie_break()",
         'if getattr(self, "tie_break", None): pass',
     ],

@@ -146,7 +146,7 @@ def test_a_stored_expression_is_evaluated_only_if_it_is_passed_again(
 
 
 def test_an_expression_stays_text_in_the_report(command, ring):
-    expression = "'[red]' not in [str(n.id) for n in nodes]"
+    expression = "len('[red]') > len(nodes)"
     assert command("check", ring, "--invariant", expression, "--crashes=0") == 0
     assert f"`{expression}` holds" in command.out
 

@@ -2,7 +2,8 @@
 
 import gc
 from collections.abc import Iterable
-from functools import cache
+from contextlib import suppress
+from functools import cache, cached_property
 from typing import Any
 
 from splitbrain.host.undo import on_exit
@@ -20,12 +21,16 @@ class Caches:
         #: Those that may run without a name, as a property does, each with its hits so far.
         self._suspects: dict[Any, int] = {}
         self._used: set[Any] = set()
+        #: Whether a cache may have answered some call.
+        self.are_used = False
+        self._cached_properties: list[tuple[Any, str]] = []
         on_exit(self.clear)
 
     def name(self, function: Any) -> Any:
         """Note a cache that the code is about to call, and return it."""
         if function not in self._named and not is_trusted(str(function.__module__)):
             self._named.add(function)
+            self.are_used = True
             function.cache_clear()
         return function
 
@@ -36,12 +41,18 @@ class Caches:
             if type(each) is CACHE and not is_trusted(str(each.__module__)):
                 self._suspects.setdefault(each, each.cache_info().hits)
 
+    def add_cached_properties(self, owner: Any) -> None:
+        """Let an object that is never copied compute them again."""
+        for name in cached_properties(type(owner)):
+            self._cached_properties.append((owner, name))
+            self.are_used = True
+
     def add_used(self) -> bool:
         """Returns whether a further suspect has answered a call, which must then be repeated."""
         used = {each for each, hits in self._suspects.items() if each.cache_info().hits > hits}
         used -= self._used | self._named
         self._used |= used
-        self.clear()
+        self.are_used |= bool(used)
         return bool(used)
 
     def clear(self) -> None:
@@ -51,6 +62,21 @@ class Caches:
             if each in self._suspects:
                 self._suspects[each] = 0
         self._named.clear()
+        for owner, name in self._cached_properties:
+            with suppress(AttributeError):
+                object.__delattr__(owner, name)
+
+
+@cache
+def cached_properties(cls: type) -> list[str]:
+    """Their names. In a class with slots, attrs gives each a slot, which `__getattr__` fills."""
+    names = []
+    for members in map(vars, cls.__mro__):
+        names += (name for name in members if type(members[name]) is cached_property)
+        if "__getattr__" in members and "__attrs_attrs__" in members:
+            fields = {field.name for field in members["__attrs_attrs__"]}
+            names += (name for name in members.get("__slots__", ()) if name not in fields)
+    return [name for name in names if not name.startswith(("__", "_attrs"))]
 
 
 @cache

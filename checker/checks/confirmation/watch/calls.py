@@ -2,7 +2,7 @@
 
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import chain, zip_longest
 from typing import Any, NamedTuple
@@ -160,6 +160,10 @@ class _Repeater:
         self._evidence = watch.evidence
         self._stand_ins = StandIns(self._system.model_cache.value.classes, watch.caches)
         self._caches = watch.caches
+        if varies_sets and self._system.subject.is_pure:
+            self._caches.add_cached_properties(self._system.protocol)
+        #: The number of the order from which the caches may have results.
+        self._cached_number: int | None = None
         self._active = self._stand_ins if varies_sets else INACTIVE
         # These calls are not the search's, so they are no test of the fields that it has merged.
         set_attribute(self._system.merged_views, "is_testing", False)
@@ -174,33 +178,36 @@ class _Repeater:
         """
         doubt = self._repeat_in_orders(calls)
         while self._caches.add_used():
+            self._cached_number = None
             doubt = self._repeat_in_orders(calls)
         return doubt
 
     def _repeat_in_orders(self, calls: Sequence[_Call]) -> str:
         by_readers = defaultdict(list)
-        for index, call in enumerate(calls):
-            result, order = self._result(call, index % _FIRST_ORDERS)
-            if not self._agree(call, result, call.result):
-                return self._blame(call, result, order)
-            if order.readers:
-                by_readers[frozenset(order.readers)].append((call, order))
-        # The groups take turns, so that a rare branch gets its share.
-        groups = [_spread(group) for group in by_readers.values()]
-        remaining = FURTHER_ORDERS * FEW_CALLS
-        for call, order in filter(None, chain.from_iterable(zip_longest(*groups))):
-            for number in order.other_numbers():
-                remaining -= 1
-                result, other = self._result(call, number)
+        for number in range(_FIRST_ORDERS):
+            # The order that has read most, which a cache may pass on to a call that reads none.
+            widest = Order(number)
+            for call in calls[number::_FIRST_ORDERS]:
+                result, order = self._result(call, number)
                 if not self._agree(call, result, call.result):
-                    return self._blame(call, result, other)
-            if remaining <= 0:
-                break
+                    return self._blame(call, result)
+                if self._caches.are_used:
+                    order = widest = max(order, widest, key=lambda each: len(each.other_numbers()))
+                if order.readers:
+                    by_readers[frozenset(order.readers)].append((call, order))
+        for number, chosen in _by_further_order(by_readers.values()).items():
+            for call in chosen:
+                result, _ = self._result(call, number)
+                if not self._agree(call, result, call.result):
+                    return self._blame(call, result)
         return ""
 
     def _result(self, call: _Call, number: int) -> tuple[Any, Order]:
         """The result in one order, once no function has escaped the rewriting."""
         stand_ins = self._stand_ins
+        if number != self._cached_number:
+            self._clear_caches()
+            self._cached_number = number
         is_property = isinstance(call.function, Property)
         self._evidence.caller = (
             Caller.TRUE_PROPERTY if is_property and call.result else Caller.MODEL
@@ -214,14 +221,15 @@ class _Repeater:
                 result = self._rewriting.call(function, bool)
                 stand_ins.order = None
                 stand_ins.release_values()
-                must_repeat = self._rewriting.catch_up()
-                if must_repeat or order.readers:
-                    self._caches.clear()
-                    stand_ins.forget_cached_properties()
-                if not must_repeat:
+                if not self._rewriting.catch_up():
                     return result, order
+                self._clear_caches()
         finally:
             STAND_INS.reset(token)
+
+    def _clear_caches(self) -> None:
+        self._caches.clear()
+        self._stand_ins.forget_cached_properties()
 
     def _prepared(self, call: _Call) -> Callable[[], Any]:
         arguments = map(constant, call.arguments)
@@ -238,7 +246,7 @@ class _Repeater:
             return {Exact([each]) for each in first} == {Exact([each]) for each in second}
         return bool(behaviour(self._system, first) == behaviour(self._system, second))
 
-    def _blame(self, call: _Call, result: Any, order: Order) -> str:
+    def _blame(self, call: _Call, result: Any) -> str:
         """Raise ModelError if an order has changed the result of a call. Otherwise return a doubt."""
         function, arguments, _ = call
         if isinstance(function, Property):
@@ -246,7 +254,7 @@ class _Repeater:
         else:
             where = place_of(self._system, function, arguments)
         others = (self._result(call, number)[0] for number in range(MAX_ORDERS))
-        if not order.readers or all(self._agree(call, result, other) for other in others):
+        if all(self._agree(call, result, other) for other in others):
             return f"{where} has another result when it is watched, as if its file had been edited"
         location, _, name = where.rpartition(": ")
         raise ModelError(
@@ -255,6 +263,19 @@ class _Repeater:
             " uses, write sorted(...), break ties in the key of min() and max(), or return"
             f" one outcome for each choice\n  called with {', '.join(map(str, arguments))}"
         )
+
+
+def _by_further_order(groups: Iterable[list[tuple[_Call, Order]]]) -> dict[int, list[_Call]]:
+    """The calls for each further order. The groups take turns, so that a rare branch gets its share."""
+    chosen = defaultdict(list)
+    remaining = FURTHER_ORDERS * FEW_CALLS
+    for call, order in filter(None, chain.from_iterable(zip_longest(*map(_spread, groups)))):
+        if remaining <= 0:
+            break
+        for number in order.other_numbers():
+            chosen[number].append(call)
+            remaining -= 1
+    return chosen
 
 
 def _spread[T](items: list[T]) -> list[T]:

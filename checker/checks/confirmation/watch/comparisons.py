@@ -6,10 +6,11 @@ from collections.abc import Collection, Iterator, Mapping, Set
 from contextlib import suppress
 from functools import cached_property
 from itertools import product
+from types import FrameType
 from typing import Any
 
 from splitbrain.checks.confirmation.watch.known_values import KnownValues
-from splitbrain.checks.confirmation.watch.mismatches import Written, mistake
+from splitbrain.checks.confirmation.watch.mismatches import Written, are_equal, mistake
 from splitbrain.checks.confirmation.watch.sites import (
     Caller,
     Evidence,
@@ -135,7 +136,7 @@ class Comparison(Site):
         if left is None or right is None or key in self._cleared:
             return
         is_atom = type(left) is Id or not isinstance(left, str | tuple | list)
-        if (is_atom and type(left) is type(right)) or _are_equal(left, right):
+        if (is_atom and type(left) is type(right)) or are_equal(left, right):
             self._cleared.add(key)
             self._seen.pop(key, None)
             self.is_open = key != _WHOLE
@@ -173,6 +174,25 @@ class Pattern(Comparison):
         super().__init__(source, node, node, node, node)
         self.probe = _Probe(self)
 
+    @cached_property
+    def text(self) -> str:
+        return f"case {ast.unparse(self.node)}"
+
+    def fits(self, subject: Any, frame: FrameType) -> None:
+        # The `__eq__` of the subject may have passed the comparison on, from another frame.
+        with suppress(LookupError, AttributeError):
+            self.left(subject)
+            self.equals(_value_of(self.node, frame))
+
+
+def _value_of(node: ast.expr, frame: FrameType) -> Any:
+    """A pattern has a literal or a dotted name."""
+    if isinstance(node, ast.Attribute):
+        return getattr(_value_of(node.value, frame), node.attr)
+    if isinstance(node, ast.Name):
+        return (frame.f_locals if node.id in frame.f_locals else frame.f_globals)[node.id]
+    return ast.literal_eval(node)
+
 
 class _Probe:
     __hash__ = object.__hash__
@@ -182,11 +202,7 @@ class _Probe:
 
     def __eq__(self, subject: object) -> bool:
         if self._site.is_open:
-            frame = sys._getframe(1)
-            # The `__eq__` of the subject may have passed the comparison on, from another frame.
-            with suppress(NameError, AttributeError):
-                self._site.left(subject)
-                self._site.equals(eval(self._site.text, frame.f_globals, frame.f_locals))
+            self._site.fits(subject, sys._getframe(1))
         return False
 
 
@@ -196,11 +212,3 @@ def _is_set(value: Any) -> bool:
 
 def _is_collection(value: Any) -> bool:
     return isinstance(value, Collection) and not isinstance(value, str | bytes | range)
-
-
-def _are_equal(left: Any, right: Any) -> bool:
-    """Values that cannot answer, such as arrays, are left alone."""
-    try:
-        return bool(left == right)
-    except Exception:
-        return True

@@ -11,6 +11,7 @@ from contextlib import suppress
 from enum import Enum
 from functools import cached_property, lru_cache
 from itertools import chain, repeat
+from types import FunctionType, ModuleType
 from typing import Any, TypeVar, get_origin, get_type_hints, is_protocol, is_typeddict
 
 import attrs
@@ -19,6 +20,7 @@ from splitbrain.search.sources import model_files
 from splitbrain.semantics.system import System
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.inspection.annotations import parts_of
+from splitbrain.spec.ownership import defining_modules
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id, is_record, value_type
 
@@ -93,10 +95,28 @@ class KnownValues:
             cls.__name__ for cls, _ in self._contents
         }
 
+    @cached_property
+    def _files(self) -> dict[str, str]:
+        """Those of the model's modules, and of all that they import. Other tests may load others."""
+        model = type(self._systems[0].protocol)
+        loaded = model_files(model, self._properties)
+        files = {}
+        waiting = [*defining_modules([model], self._properties)]
+        for module in waiting:
+            if module in loaded and module not in files:
+                files[module] = loaded[module]
+                for value in [*vars(sys.modules[module]).values()]:
+                    if issubclass(type(value), ModuleType):
+                        waiting.append(value.__name__)
+                    else:
+                        is_defined = issubclass(type(value), type | FunctionType)
+                        waiting.append((value if is_defined else type(value)).__module__)
+        return files
+
     def _code_texts(self, words: set[str]) -> set[str]:
         """Those in the constants of the model's modules, and in the files with one of these words."""
         texts = set[str]()
-        for module, file in model_files(type(self._systems[0].protocol), self._properties).items():
+        for module, file in self._files.items():
             variables = vars(sys.modules[module])
             texts.update(_texts_in([variables[name] for name in variables if name[:2] != "__"]))
             source = "".join(linecache.getlines(file))

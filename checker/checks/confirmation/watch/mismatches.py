@@ -18,11 +18,12 @@ from splitbrain.spec.values import Id
 
 #: How similar a typing error is to its word at least.
 _TYPO_SIMILARITY = 0.8
+_CORRECT_TEXT = "correct it, or declare the possible texts of the field with Literal[...]"
 #: For messages: the name of each kind, and what to write for it. The first class that fits counts.
 _KINDS: dict[Any, tuple[str, str]] = {
     Id: ("an id", "compare str(id) with a name such as 'n1', or id.number with a number"),
     Enum: ("an enum", ""),
-    list: ("a list", "write a tuple or a set, like the other value"),
+    list: ("a list", "write it like the other value"),
     Set: ("a set", "write set() or {1, 2} for a set, and len() for its size"),
     Mapping: ("a mapping", "compare its .keys() or its .items()"),
     bool: ("a truth value", "write True or False"),
@@ -87,7 +88,7 @@ def mistake(
 
     problems = set()
     for parts in compared:
-        reasons = [why_unequal(*part) for part in parts if part[1] != part[2]]
+        reasons = [why_unequal(*part) for part in parts if not are_equal(*part[1:])]
         # If another part differs with reason, the mistaken one has decided nothing.
         if reasons and all(reasons):
             problems.add(reasons[0])
@@ -110,7 +111,18 @@ def _are_alike(left: Any, right: Any) -> bool:
     if type(left) is type(right):
         return True
     answers = (type(a).__eq__(a, b) for a, b in ((left, right), (right, left)))
-    return any(answer is not NotImplemented for answer in answers)
+    try:
+        return any(answer is not NotImplemented for answer in answers)
+    except Exception:
+        return True
+
+
+def are_equal(left: Any, right: Any) -> bool:
+    """Values that cannot answer, such as arrays, are left alone."""
+    try:
+        return bool(left == right)
+    except Exception:
+        return True
 
 
 def _wrong_kind(
@@ -123,14 +135,21 @@ def _wrong_kind(
             return why_uncalled(one) if _kind(other) else ""
         if isinstance(one, type) and known.is_record(other) and isinstance(other, one):
             return f"{one.__name__} is a class: write isinstance(..., {one.__name__})"
+        is_state = known.is_record(one) and isinstance(getattr(one, "id", None), Id)
+        if (
+            is_state
+            and isinstance(other, Id)
+            and not is_held(known.fields(written.fields), one, other)
+        ):
+            return f"a {type(one).__name__} is compared with an id: compare its .id"
     kinds = [_kind(each) or known.is_record(each) for each in (left, right)]
     # Messages and roles of several classes are compared on purpose, and so are other objects.
     if not all(kinds) or all(map(known.is_record, (left, right))):
         return ""
     meant = _meant(left, right) or _meant(right, left)
+    if _has_both_spellings(meant or (left, right), written):
+        return ""
     if meant:
-        if {*map(_source_of, meant)} <= written.operands:
-            return ""  # The code accepts both spellings.
         is_text = any(isinstance(each, str) for each in meant)
         if not is_text and is_held(known.fields(written.fields), left, right):
             return ""
@@ -140,6 +159,16 @@ def _wrong_kind(
         f"{_source_of(left)} is {_kind(left) or 'a record'}, and {_source_of(right)} is"
         f" {_kind(right) or 'a record'}, so they differ: {_advice(meant or (left, right), written)}"
     )
+
+
+def _has_both_spellings(values: tuple[Any, Any], written: Written) -> bool:
+    """Whether the code allows for either kind, as in `x == [] or x == ()` and `x in (None, 0)`."""
+    if {*map(_source_of, values)} <= written.operands:
+        return True
+    literals = [each for each in values if _source_of(each) in written.operands]
+    twins = [repr(tuple(each)) for each in literals if isinstance(each, list)]
+    twins += ["None" for each in literals if not each]
+    return not written.operands.isdisjoint(twins)
 
 
 def _advice(values: tuple[Any, Any], written: Written) -> str:
@@ -156,6 +185,9 @@ def _may_be_mixed(left: Any, right: Any, written: Written, known: KnownValues) -
     fields = known.fields(written.fields)
     if is_held(fields, left, right):
         return True
+    if not fields:
+        # A variable may hold anything, but no state has a list.
+        return not (written.has_literal and isinstance(right, list) and isinstance(left, tuple))
     for value in (left, right):
         if type(value) is str and value in written.texts:
             return known.has_text(value)
@@ -210,10 +242,10 @@ def _wrong_text(
         name = re.sub(r"^[A-Z]\w*\.(?=[A-Za-z_]\w*$)", "", value)
         if not meant and _normal(text) in (_normal(value), _normal(name)):
             meant = value, text
-        if meant and meant[0] != text and not {*map(_source_of, meant)} <= written.operands:
+        if meant and meant[0] != text and not _has_both_spellings(meant, written):
             return f"the value is {str(meant[0])!r}, and not {text!r}"
         if text in written.texts and not is_partial and _is_misspelt(text, value, known):
-            return f"no value is {text!r}, and the code has that text nowhere else: correct it"
+            return f"no value is {text!r}, and the code has that text nowhere else: {_CORRECT_TEXT}"
     return ""
 
 
@@ -225,7 +257,10 @@ def _is_misspelt(text: str, value: str, known: KnownValues) -> bool:
     # A library may report further words, which often extend others, as "unlocked" does.
     if text in value or value in text or abs(len(text) - len(value)) > 1:
         return False
-    return SequenceMatcher(None, text, value).ratio() >= _TYPO_SIMILARITY
+    return (
+        sorted(text) == sorted(value)
+        or SequenceMatcher(None, text, value).ratio() >= _TYPO_SIMILARITY
+    )
 
 
 def _normal(value: Any) -> str:

@@ -21,8 +21,8 @@ from splitbrain.spec.values import Id
 
 _WHOLE_COMPARISON = "write a whole comparison, as in `x == a or x == b` or `x in (a, b)`"
 _EXPLANATION = 'an explanation, write `all(...) or "reason"`, or return it'
-_TEXT_AS_CONDITION = f"text is always true, so {_WHOLE_COMPARISON}. If it is {_EXPLANATION}"
-_SWITCH = "True or False decides it: remove that"
+_TEXT_AS_CONDITION = f"text is always true. If it is {_EXPLANATION}; otherwise {_WHOLE_COMPARISON}"
+_SWITCH = "a literal truth value decides it: remove that operand"
 
 
 class Caller(Enum):
@@ -114,9 +114,16 @@ class Site:
 class Condition(Site):
     """An expression that Python takes for true or false. It is closed by a false value."""
 
-    def __init__(self, source: Source, node: ast.expr, *, decides: bool = True) -> None:
-        """decides: whether the test of the whole condition ends if this one is true."""
+    def __init__(
+        self, source: Source, node: ast.expr, *, decides: bool = True, is_variable: bool = False
+    ) -> None:
+        """`left` gets the owner of an attribute.
+
+        Args:
+            decides: Whether the test of the whole condition ends if this one is true.
+        """
         super().__init__(source, node)
+        self._is_variable = is_variable
         self._decides = decides
         self._is_read = isinstance(node, ast.Name | ast.Attribute | ast.Subscript)
         self._name = getattr(node, "attr", None) or getattr(node, "id", "")
@@ -155,11 +162,10 @@ class Condition(Site):
 
     def _why_never_false(self, value: Any) -> str:
         """Only a function or a member that the expression names counts. A variable may be None too."""
-        if isroutine(value) and value.__name__ == self._name:
-            # A base class may declare an optional method as None.
-            bases = type(getattr(value, "__self__", None)).__mro__
-            is_optional = any(vars(base).get(self._name, ...) is None for base in bases)
-            return "" if is_optional else why_uncalled(value)
+        if isroutine(value) and value.__name__ == self._name and self._is_definition(value):
+            return why_uncalled(value)
+        if isinstance(self.node, ast.Tuple):
+            return "a tuple is no truth value: remove its parentheses"
         if isroutine(value) and self._has_items:
             return why_uncalled(value)
         if isinstance(value, Iterator) and not self._is_read:
@@ -167,6 +173,17 @@ class Condition(Site):
         if isinstance(value, Enum) and value.name == self._name:
             return _WHOLE_COMPARISON
         return ""
+
+    def _is_definition(self, function: Any) -> bool:
+        """Whether its name stands for it by a `def`, and not as a callback that may be missing."""
+        if not self._is_field:
+            code = getattr(function, "__code__", None)
+            return (
+                code is not None and code.co_filename == self.source.file and not self._is_variable
+            )
+        # A base class may declare an optional method as None.
+        members = [vars(base).get(self._name, ...) for base in type(self._left).__mro__]
+        return any(map(isroutine, members)) and not any(each is None for each in members)
 
     def _why_no_verdict(self, value: Any, known: KnownValues) -> str:
         has_verdicts = any(cls is bool for cls, _ in self._seen)
@@ -201,16 +218,27 @@ class Alternative(Site):
 
     def follows(self, value: Any) -> Any:
         if self.is_open:
-            # Text may be the explanation that a property returns, and a truth value is a switch.
-            is_text = isinstance(value, str) and self._is_condition
-            is_value = isinstance(value, int | Enum | tuple) and not isinstance(value, bool | str)
-            if self._left is False and (is_text or is_value) and value:
-                self._seen[0] = (
-                    f"after `or` is always true, so it tests nothing: {_WHOLE_COMPARISON}"
-                )
+            if self._left is False:
+                self._seen[0] = value
             else:
                 self.is_open = False
         return value
+
+    def problem(self, known: KnownValues) -> str:
+        value = self._seen.get(0)
+        if isinstance(value, str):
+            # Other text may be a switch from the environment, or the explanation that is returned.
+            is_operand = self._is_condition and known.is_from_state(value)
+        else:
+            # True and 1 are switches.
+            is_operand = isinstance(value, Enum | Id) or (
+                isinstance(value, int) and value not in (0, 1)
+            )
+        return (
+            f"after `or` is always true, so it tests nothing: {_WHOLE_COMPARISON}"
+            if is_operand
+            else ""
+        )
 
 
 class FixedCondition(Site):
@@ -233,13 +261,14 @@ def why_fixed(node: ast.BoolOp, *, is_condition: bool) -> str:
     is_or = isinstance(node.op, ast.Or)
     excluded: dict[str, str] = {}
     for operand in node.values:
+        is_tested = is_condition or operand is not node.values[-1]
         match operand:
             case ast.Constant(bool(value)):
                 if value is is_or:
                     return _SWITCH
-            case ast.JoinedStr(value) | ast.Constant(str(value)) if is_condition and value:
+            case ast.JoinedStr(value) | ast.Constant(str(value)) if is_tested and value:
                 return _TEXT_AS_CONDITION
-            case ast.Constant(value) if is_condition and value:
+            case ast.Constant(value) if is_tested and value:
                 return f"`{value!r}` is always true: {_WHOLE_COMPARISON}"
             case ast.Compare(left, [ast.NotEq() | ast.IsNot()], [right]) if is_or:
                 subject, other = ast.unparse(left), ast.unparse(right)

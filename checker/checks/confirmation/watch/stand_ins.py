@@ -9,15 +9,16 @@ from collections.abc import Callable, Collection, Iterator
 from contextvars import ContextVar
 from copy import copy
 from enum import Enum
-from functools import cache, cached_property, partial
+from functools import partial
 from operator import is_
 from types import GeneratorType, GenericAlias
 from typing import Any
 
-from splitbrain.checks.confirmation.watch.caches import CACHE, Caches
+from splitbrain.checks.confirmation.watch.caches import CACHE, Caches, cached_properties
 from splitbrain.checks.confirmation.watch.orders import Order
 from splitbrain.host.undo import on_exit
 from splitbrain.spec.frozen_dict import FrozenDict
+from splitbrain.spec.ownership import BY_LOCATION, Owner
 from splitbrain.spec.values import Id, value_type
 
 #: The most values whose copies are kept from one call to the next.
@@ -77,21 +78,30 @@ class StandIns(Inactive):
         self._caches = caches
         self._has_cached_properties = False
         self._patched: list[tuple[type, str]] = []
+        self._replaced: list[tuple[dict[str, Any], str, Any]] = []
         on_exit(self._restore)
 
     def _restore(self) -> None:
+        self.release_values()
         for cls, name in self._patched:
             if name in vars(cls):
                 delattr(cls, name)
 
     def forget_cached_properties(self) -> None:
-        """Let the next call get new copies, if those of this one may have cached a result."""
+        """Let the next call get new copies, if the earlier ones may have cached a result."""
         if self._has_cached_properties:
             self._copies.clear()
 
     def release_values(self) -> None:
         """Between two calls, free the values of earlier ones."""
         self._sets.clear()
+        for attributes, name, plain in self._replaced:
+            if (
+                type(attributes.get(name)) in _STAND_IN_CLASSES.values()
+                and attributes[name] == plain
+            ):
+                attributes[name] = plain
+        self._replaced.clear()
         if len(self._copies) > MAX_COPIES:
             self._copies.clear()
 
@@ -108,7 +118,17 @@ class StandIns(Inactive):
         if is_built_in and issubclass(cls, Iterator) and cls is not GeneratorType:
             return partial(_Items, watched)
         self._examine_class(cls)
-        return None
+        is_object = cls.__dictoffset__ and not issubclass(cls, type)
+        is_library = BY_LOCATION.owner(str(cls.__module__)) is Owner.LIBRARY
+        return self._with_stand_ins if is_object and is_library else None
+
+    def _with_stand_ins(self, instance: Any) -> Any:
+        """The compiled code of a library may keep a set in an object, and read it from there."""
+        attributes = object.__getattribute__(instance, "__dict__")
+        for name in [name for name in attributes if type(attributes[name]) in _STAND_IN_CLASSES]:
+            self._replaced.append((attributes, name, attributes[name]))
+            attributes[name] = self._set(attributes[name])
+        return instance
 
     def _class(self, cls: type) -> type:
         self.replacers[cls]  # Its class methods may have caches.
@@ -177,18 +197,11 @@ class StandIns(Inactive):
 
     def _rebuilt(self, value: Any, parts: list[Any], build: Callable[[list[Any]], Any]) -> Any:
         copies = [*map(self._part, parts)]
-        if _has_cached_property(type(value)):
-            self._has_cached_properties = True
+        if cached_properties(type(value)):
+            self._has_cached_properties = self._caches.are_used = True
         elif all(map(is_, copies, parts)):
             return value
         return build(copies)
-
-
-@cache
-def _has_cached_property(cls: Any) -> bool:
-    """attrs turns a cached property of a class with slots into `__getattr__`."""
-    members = (member for base in cls.__mro__ for member in vars(base).values())
-    return hasattr(cls, "__getattr__") or any(type(each) is cached_property for each in members)
 
 
 def _with_items(mapping: Any, items: list[Any]) -> Any:

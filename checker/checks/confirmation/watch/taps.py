@@ -180,6 +180,8 @@ class _SiteTapper(_ValueTapper):
         self._pending: dict[ast.AST, list[tuple[Any, str]]] = {}
         #: The expressions of which only the truth matters.
         self._conditions: set[ast.AST] = set()
+        #: The statements that may run only for their exception.
+        self._attempts: set[ast.AST] = set()
         #: For each operand of `and` or `or`, the whole expression.
         self._wholes: dict[ast.AST, ast.expr] = {}
 
@@ -224,12 +226,14 @@ class _SiteTapper(_ValueTapper):
                 self._compare(node, mapping, "is_key", key)
             case ast.Call(ast.Attribute(collection, name), [sought, *_]) if name in _SEARCHES:
                 self._compare(node, collection, "is_sought", sought)
-            case ast.Expr(ast.Call(function, arguments) as call):
-                statement = Statement(self._source, call)
+            case ast.Try([statement], [_, *_]):
+                self._attempts.add(statement)
+            case ast.Expr(ast.Call(function, arguments) as call) if node not in self._attempts:
+                site = Statement(self._source, call)
                 receivers = [function.value] if isinstance(function, ast.Attribute) else []
                 for given in (*receivers, *arguments[:1]):
-                    self._send(given, statement, "given")
-                self._send(call, statement, "discards")
+                    self._send(given, site, "given")
+                self._send(call, site, "discards")
 
     def _compare(self, node: ast.expr, left: ast.expr, method: str, right: ast.expr) -> None:
         if not (isinstance(right, ast.Constant) and right.value is None):
@@ -277,7 +281,11 @@ class _SiteTapper(_ValueTapper):
 
     def _watch_truth(self, node: ast.expr, *, decides: bool) -> None:
         if not isinstance(node, ast.Compare | ast.UnaryOp):
-            self._send(node, Condition(self._source, node, decides=decides), "tests")
+            is_variable = getattr(node, "id", None) in self._variables
+            site = Condition(self._source, node, decides=decides, is_variable=is_variable)
+            self._send(node, site, "tests")
+            if isinstance(node, ast.Attribute):
+                self._send(node.value, site, "left")
 
     def _find_operands(self, node: ast.BoolOp) -> None:
         is_condition = node in self._conditions
