@@ -1,9 +1,11 @@
-"""Empties the `functools` caches of a model, so that none answers for another order of sets."""
+"""Empties the caches of a model, so that none answers for another order of sets."""
 
 import gc
 from collections.abc import Iterable
 from contextlib import suppress
 from functools import cache, cached_property
+from inspect import getattr_static
+from types import MemberDescriptorType
 from typing import Any
 
 from splitbrain.host.undo import on_exit
@@ -23,7 +25,8 @@ class Caches:
         self._used: set[Any] = set()
         #: Whether a cache may have answered some call.
         self.are_used = False
-        self._cached_properties: list[tuple[Any, str]] = []
+        #: By `id()`: each object with cached properties that the code has met, and their old values.
+        self._owners: dict[int, tuple[Any, dict[str, Any]]] = {}
         on_exit(self.clear)
 
     def name(self, function: Any) -> Any:
@@ -41,11 +44,12 @@ class Caches:
             if type(each) is CACHE and not is_trusted(str(each.__module__)):
                 self._suspects.setdefault(each, each.cache_info().hits)
 
-    def add_cached_properties(self, owner: Any) -> None:
-        """Let an object that is never copied compute them again."""
-        for name in cached_properties(type(owner)):
-            self._cached_properties.append((owner, name))
+    def meet(self, owner: Any) -> Any:
+        """Let an object compute its cached properties again, and return it."""
+        if id(owner) not in self._owners and cached_properties(type(owner)):
+            self._owners[id(owner)] = owner, _take_cached_values(owner)
             self.are_used = True
+        return owner
 
     def add_used(self) -> bool:
         """Returns whether a further suspect has answered a call, which must then be repeated."""
@@ -62,16 +66,30 @@ class Caches:
             if each in self._suspects:
                 self._suspects[each] = 0
         self._named.clear()
-        for owner, name in self._cached_properties:
+        for owner, values in self._owners.values():
+            _take_cached_values(owner)
+            for name, value in values.items():
+                object.__setattr__(owner, name, value)
+        self._owners.clear()
+
+
+def _take_cached_values(owner: Any) -> dict[str, Any]:
+    values = {}
+    for name in cached_properties(type(owner)):
+        is_slot = isinstance(getattr_static(owner, name, None), MemberDescriptorType)
+        if is_slot or name in getattr(owner, "__dict__", ()):
+            # An empty slot raises this.
             with suppress(AttributeError):
+                values[name] = object.__getattribute__(owner, name)
                 object.__delattr__(owner, name)
+    return values
 
 
 @cache
 def cached_properties(cls: type) -> list[str]:
     """Their names. In a class with slots, attrs gives each a slot, which `__getattr__` fills."""
     names = []
-    for members in map(vars, cls.__mro__):
+    for members in (vars(base) for base in cls.__mro__ if not is_trusted(str(base.__module__))):
         names += (name for name in members if type(members[name]) is cached_property)
         if "__getattr__" in members and "__attrs_attrs__" in members:
             fields = {field.name for field in members["__attrs_attrs__"]}

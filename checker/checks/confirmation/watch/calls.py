@@ -160,8 +160,6 @@ class _Repeater:
         self._evidence = watch.evidence
         self._stand_ins = StandIns(self._system.model_cache.value.classes, watch.caches)
         self._caches = watch.caches
-        if varies_sets and self._system.subject.is_pure:
-            self._caches.add_cached_properties(self._system.protocol)
         #: The number of the order from which the caches may have results.
         self._cached_number: int | None = None
         self._active = self._stand_ins if varies_sets else INACTIVE
@@ -206,7 +204,7 @@ class _Repeater:
         """The result in one order, once no function has escaped the rewriting."""
         stand_ins = self._stand_ins
         if number != self._cached_number:
-            self._clear_caches()
+            self._caches.clear()
             self._cached_number = number
         is_property = isinstance(call.function, Property)
         self._evidence.caller = (
@@ -223,13 +221,9 @@ class _Repeater:
                 stand_ins.release_values()
                 if not self._rewriting.catch_up():
                     return result, order
-                self._clear_caches()
+                self._caches.clear()
         finally:
             STAND_INS.reset(token)
-
-    def _clear_caches(self) -> None:
-        self._caches.clear()
-        self._stand_ins.forget_cached_properties()
 
     def _prepared(self, call: _Call) -> Callable[[], Any]:
         arguments = map(constant, call.arguments)

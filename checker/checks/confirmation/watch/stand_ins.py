@@ -76,7 +76,6 @@ class StandIns(Inactive):
         self._copies: dict[int, tuple[Any, Any]] = {}
         self._sets: dict[int, tuple[Any, Any]] = {}
         self._caches = caches
-        self._has_cached_properties = False
         self._patched: list[tuple[type, str]] = []
         self._replaced: list[tuple[dict[str, Any], str, Any]] = []
         on_exit(self._restore)
@@ -86,11 +85,6 @@ class StandIns(Inactive):
         for cls, name in self._patched:
             if name in vars(cls):
                 delattr(cls, name)
-
-    def forget_cached_properties(self) -> None:
-        """Let the next call get new copies, if the earlier ones may have cached a result."""
-        if self._has_cached_properties:
-            self._copies.clear()
 
     def release_values(self) -> None:
         """Between two calls, free the values of earlier ones."""
@@ -119,8 +113,10 @@ class StandIns(Inactive):
             return partial(_Items, watched)
         self._examine_class(cls)
         is_object = cls.__dictoffset__ and not issubclass(cls, type)
-        is_library = BY_LOCATION.owner(str(cls.__module__)) is Owner.LIBRARY
-        return self._with_stand_ins if is_object and is_library else None
+        is_library = Owner.LIBRARY in (BY_LOCATION.owner(str(x.__module__)) for x in cls.__mro__)
+        if is_object and is_library:
+            return lambda value: self._with_stand_ins(self._caches.meet(value))
+        return self._caches.meet if cached_properties(cls) else None
 
     def _with_stand_ins(self, instance: Any) -> Any:
         """The compiled code of a library may keep a set in an object, and read it from there."""
@@ -156,12 +152,10 @@ class StandIns(Inactive):
 
     def _copier(self, cls: type) -> Replacer:
         replace = self.replacers[cls]
-        if cls is frozenset:
-            return lambda value: watched(self._copied(value))
-        is_value = cls in self._value_classes or issubclass(cls, tuple)
+        is_value = cls in self._value_classes or issubclass(cls, tuple) or cls is frozenset
         is_atom = issubclass(cls, Id | str | int | Enum)
         if (is_value and not is_atom) or cls in (set, list) or issubclass(cls, dict):
-            return self._copied
+            return (lambda value: watched(self._copied(value))) if replace else self._copied
         return None if issubclass(cls, Iterator) else replace
 
     def _copied(self, value: Any) -> Any:
@@ -197,11 +191,7 @@ class StandIns(Inactive):
 
     def _rebuilt(self, value: Any, parts: list[Any], build: Callable[[list[Any]], Any]) -> Any:
         copies = [*map(self._part, parts)]
-        if cached_properties(type(value)):
-            self._has_cached_properties = self._caches.are_used = True
-        elif all(map(is_, copies, parts)):
-            return value
-        return build(copies)
+        return value if all(map(is_, copies, parts)) else build(copies)
 
 
 def _with_items(mapping: Any, items: list[Any]) -> Any:
