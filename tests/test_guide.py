@@ -1,5 +1,6 @@
 """The examples in the guide for model authors work as printed."""
 
+import linecache
 import re
 import shutil
 import tomllib
@@ -23,12 +24,19 @@ def blocks(language: str, page: str = GUIDE) -> list[str]:
     return re.findall(rf"^```{language}\n(.*?)^```$", page, re.M | re.S)
 
 
+def run_cell(source, names):
+    """Run an example as a notebook does, which keeps the source of each cell."""
+    file = f"<cell {hash(source)}>"
+    linecache.cache[file] = len(source), None, source.splitlines(keepends=True), file
+    exec(compile(source, file, "exec"), names)
+
+
 @pytest.mark.release
 def test_the_examples_in_python_run(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(ROOT)
     names: dict[str, Any] = {}
     for block in blocks("python"):
-        exec(block, names)
+        run_cell(block, names)
     assert names["one_leader"].about is names["has_leader"]
     with pytest.raises(AssertionError, match="n1 and n3 both lead"):
         names["test_one_leader"]()
@@ -37,7 +45,7 @@ def test_the_examples_in_python_run(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_the_model_with_roles_needs_its_retry():
     (model,) = [block for block in blocks("python") if "class Retry" in block]
     names = {}
-    exec(model, names)
+    run_cell(model, names)
     assert check(names["Retry"]()).verdict == "holds"
     assert check(names["Retry"](attempts=1)).verdict == "violated"
 
@@ -53,7 +61,7 @@ def fixed_election() -> dict[str, Any]:
     (diff,) = blocks("diff")
     old, new = (line[1:] for line in diff.splitlines())
     names: dict[str, Any] = {}
-    exec("\n".join(blocks("python")[:4]).replace(old, new), names)
+    run_cell("\n".join(blocks("python")[:4]).replace(old, new), names)
     return names
 
 
@@ -65,7 +73,7 @@ def test_the_fix_of_the_tutorial_works() -> None:
 def test_the_examples_of_properties_apply_to_the_tutorial() -> None:
     names = fixed_election()
     page = (ROOT / "docs/authors/properties.md").read_text(encoding="utf-8")
-    exec("\n".join(blocks("python", page)), names)
+    run_cell("\n".join(blocks("python", page)), names)
     expected = dict.fromkeys(("votes_are_final", "one_winner", "no_two_leaders"), "holds")
     expected |= dict.fromkeys(("ends_with_a_leader", "leader_is_possible"), "violated")
     names["Election"].properties = tuple(names[name] for name in expected)

@@ -69,12 +69,6 @@ def fingerprint(protocol: object) -> Fingerprint | None:
         return None
 
 
-def reachable_functions(protocol: object) -> list[FunctionType]:
-    """The functions that the fingerprint covers. Raises if an object refuses to be examined."""
-    objects = _Walk(protocol, sys.modules).visit_all()
-    return [each for each in objects if type(each) is FunctionType]
-
-
 class _Walk:
     def __init__(self, protocol: object, loaded: Container[str]) -> None:
         """loaded: the modules to follow if a function imports them."""

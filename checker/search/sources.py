@@ -2,8 +2,10 @@
 
 import sys
 from collections.abc import Iterable, Iterator, Sequence
+from types import FunctionType, ModuleType
+from typing import Any
 
-from splitbrain.spec.ownership import BY_LOCATION, Owner, ownership_of
+from splitbrain.spec.ownership import BY_LOCATION, Owner, defining_modules, ownership_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
@@ -22,6 +24,25 @@ def model_files(model: type, properties: Iterable[Property] = ()) -> dict[str, s
         if not is_launcher and ownership.is_model_code(module, file):
             files[module] = file
     return files
+
+
+def imported_modules(model: type, properties: Sequence[Property]) -> list[ModuleType]:
+    """The modules of a model, and the user's or shipped ones that they import, directly or not."""
+    ownership = ownership_of(model, properties=properties)
+    found = {}
+    names = [*defining_modules([model], properties)]
+    for name in names:
+        if name not in found and name in sys.modules and ownership.is_model_code(name):
+            found[name] = sys.modules[name]
+            names += {_module_of(value) for value in [*vars(found[name]).values()]}
+    return [*found.values()]
+
+
+def _module_of(value: Any) -> str:
+    if issubclass(type(value), ModuleType):
+        return str(value.__name__)
+    is_definition = issubclass(type(value), type | FunctionType)
+    return str((value if is_definition else type(value)).__module__)
 
 
 def is_shipped(model: type) -> bool:

@@ -214,7 +214,7 @@ def test_a_copy_of_a_local_state_may_be_volatile(command, write):
     ids=str,
 )
 def test_a_search_without_a_step_is_vacuous(write, options):
-    model = find(write(body="def may_claim(self, s): return s.id == 0")).protocol()
+    model = find(write(body="def may_claim(self, s): return s.id.number == 0")).protocol()
     report = check(model, **options)
     assert report.report.exit_code == 21
     with pytest.raises(AssertionError, match="no handler of the model ever took a step"):
@@ -261,11 +261,11 @@ def with_condition(write, condition):
         '(not nodes[0].leads or "leads") and len(nodes) > 1',
     ],
 )
-def test_a_condition_that_cannot_fail_is_vacuous(command, write, condition):
+def test_a_condition_that_cannot_fail_is_an_error(command, write, condition):
     model = with_condition(write, condition)
-    for arguments, code in ((("check",), 21), (("check", *CI), 21), (("lint",), 1)):
-        assert command(*arguments, model) == code
-        assert "cannot fail" in command.out
+    for options in ((), CI):
+        assert command("check", *options, model) == 75
+        assert "tests nothing" in command.err
 
 
 @pytest.mark.ci
@@ -291,7 +291,7 @@ def claim(self, s):
     "A docstring has no instructions."
     if s.id.number < 0:
         raise ValueError
-    if s.id == "n3":
+    if s.id.number == 9:
         return ()
     return Outcome(evolve(s, leads=True))
 """

@@ -103,7 +103,7 @@ class Unlimited(Beating):
 
 @frozen
 class Asleep(Election):
-    @timeout(when=lambda s: s.id == 1)
+    @timeout(when=lambda s: s.id.number == 0)
     def stand(self, s):
         return super().stand(s)
 

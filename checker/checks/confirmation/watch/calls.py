@@ -1,6 +1,5 @@
 """Chooses the calls of a search that are watched, repeats them, and reports what they show."""
 
-import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
@@ -19,7 +18,7 @@ from splitbrain.loading.expressions import register_source
 from splitbrain.search.determinism import behaviour, holds, place_of
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.verified import has_users_code
-from splitbrain.search.sources import model_files
+from splitbrain.search.sources import imported_modules
 from splitbrain.semantics.calls.invoke import place
 from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.system import System
@@ -102,8 +101,9 @@ class _Watch:
         pause_garbage_collection()
         self.evidence = Evidence()
         self.caches = Caches()
-        for module in model_files(self._model, self._properties):
-            self.caches.suspect(vars(sys.modules[module]).values())
+        self._modules = imported_modules(self._model, self._properties)
+        for module in self._modules:
+            self.caches.suspect(vars(module).values())
         ownership = ownership_of(self._model, properties=self._properties)
         self.rewriting = Rewriting(ownership, self.evidence)
 
@@ -117,7 +117,7 @@ class _Watch:
                 self.rewriting.call(function, modules.__contains__)
 
     def raise_mistakes(self) -> None:
-        if mistakes := self.evidence.mistakes(KnownValues(self._systems, self._properties)):
+        if mistakes := self.evidence.mistakes(KnownValues(self._systems, self._modules)):
             raise ModelError("\n".join(mistakes[:_LISTED_MISTAKES]))
 
 

@@ -3,7 +3,6 @@
 import ast
 import linecache
 import re
-import sys
 from annotationlib import ForwardRef
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -11,26 +10,23 @@ from contextlib import suppress
 from enum import Enum
 from functools import cached_property, lru_cache
 from itertools import chain, repeat
-from types import FunctionType, ModuleType
+from types import ModuleType
 from typing import Any, TypeVar, get_origin, get_type_hints, is_protocol, is_typeddict
 
 import attrs
 
-from splitbrain.search.sources import model_files
 from splitbrain.semantics.system import System
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.inspection.annotations import parts_of
-from splitbrain.spec.ownership import defining_modules
-from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id, is_record, value_type
 
 
 class KnownValues:
     """The states, messages and views of some systems of one model, and the code of that model."""
 
-    def __init__(self, systems: Sequence[System], properties: Sequence[Property]) -> None:
+    def __init__(self, systems: Sequence[System], modules: Sequence[ModuleType]) -> None:
         self._systems = systems
-        self._properties = properties
+        self._modules = modules
         #: Whether every text in a state comes from the Python code of the model, or from a parameter.
         self.has_all_code = systems[0].subject.is_pure
 
@@ -80,10 +76,9 @@ class KnownValues:
         Args:
             like: A text with which it was compared. If the code has changed its case, no case counts.
         """
-        texts = self._code_texts(_words(text.lower()))
-        if text in texts or not _words(text):
+        if text in self._code_texts or not _words(text):
             return True
-        texts |= self._state_texts
+        texts = self._code_texts | self._state_texts
         if like and like not in self._state_texts:
             return text.lower() in map(str.lower, texts)
         return text in texts if text.isalpha() else _words(text) <= _words(" ".join(texts))
@@ -96,32 +91,12 @@ class KnownValues:
         }
 
     @cached_property
-    def _files(self) -> dict[str, str]:
-        """Those of the model's modules, and of all that they import. Other tests may load others."""
-        model = type(self._systems[0].protocol)
-        loaded = model_files(model, self._properties)
-        files = {}
-        waiting = [*defining_modules([model], self._properties)]
-        for module in waiting:
-            if module in loaded and module not in files:
-                files[module] = loaded[module]
-                for value in [*vars(sys.modules[module]).values()]:
-                    if issubclass(type(value), ModuleType):
-                        waiting.append(value.__name__)
-                    else:
-                        is_defined = issubclass(type(value), type | FunctionType)
-                        waiting.append((value if is_defined else type(value)).__module__)
-        return files
-
-    def _code_texts(self, words: set[str]) -> set[str]:
-        """Those in the constants of the model's modules, and in the files with one of these words."""
+    def _code_texts(self) -> set[str]:
+        """Those in the constants and in the source of the model's modules."""
         texts = set[str]()
-        for module, file in self._files.items():
-            variables = vars(sys.modules[module])
+        for variables in map(vars, self._modules):
             texts.update(_texts_in([variables[name] for name in variables if name[:2] != "__"]))
-            source = "".join(linecache.getlines(file))
-            if any(word in source.lower() for word in words):
-                texts |= _uncompared_texts(source)
+            texts |= _uncompared_texts("".join(linecache.getlines(variables.get("__file__") or "")))
         return texts
 
 
@@ -168,7 +143,7 @@ def _texts_in(value: Any, depth: int = 4) -> Iterator[str]:
             yield from _texts_in(part, depth - 1)
 
 
-@lru_cache(maxsize=16)
+@lru_cache(maxsize=64)
 def _uncompared_texts(source: str) -> frozenset[str]:
     """The strings in some code, except docstrings and those that it only compares."""
     texts = set()

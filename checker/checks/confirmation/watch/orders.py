@@ -49,7 +49,7 @@ def _permutation(number: int, index: int, size: int) -> tuple[int, ...]:
     places = [*range(size)][:: -1 if descends else 1]
     if rotation < size:
         return (*places[rotation:], *places[:rotation])
-    Random(f"{number} {index}").shuffle(places)
+    Random(index * len(_CANDIDATES) + number).shuffle(places)
     return tuple(places)
 
 

@@ -5,7 +5,7 @@ a mistake. The first value that makes sense there closes it.
 """
 
 import ast
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from enum import Enum, Flag, auto
 from functools import cached_property
 from inspect import isroutine
@@ -49,7 +49,7 @@ class Evidence:
         self._sites: list[Site] = []
         on_exit(self._close)
 
-    def open(self, constants: Iterable[Any], *, is_users: bool) -> None:
+    def add_sites(self, constants: Iterable[Any], *, is_users: bool) -> None:
         """Begin to watch the sites among the constants of some code."""
         for site in constants:
             # A library may compare what it likes, but its helper can lose an explanation too.
@@ -313,6 +313,17 @@ class Statement(Site):
             if known.is_record(result) or isinstance(result, frozenset | tuple):
                 return DISCARDED_COPY
         return ""
+
+
+class Unpacking(Site):
+    """What a loop takes apart into several variables. A key of two letters would pass for a pair."""
+
+    def iterates(self, items: Any) -> Any:
+        if self.is_open and not isinstance(items, Mapping):
+            self.is_open = False
+        elif self.is_open and any(isinstance(key, str) for key in items):
+            self._seen[0] = "yields its keys, which are no pairs: write .items()"
+        return items
 
 
 def plain_members(collection: Collection[Any]) -> list[Any]:

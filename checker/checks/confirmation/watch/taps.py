@@ -23,6 +23,7 @@ from splitbrain.checks.confirmation.watch.sites import (
     FixedCondition,
     Source,
     Statement,
+    Unpacking,
     is_literal,
     why_fixed,
 )
@@ -226,6 +227,8 @@ class _SiteTapper(_ValueTapper):
                 self._compare(node, mapping, "is_key", key)
             case ast.Call(ast.Attribute(collection, name), [sought, *_]) if name in _SEARCHES:
                 self._compare(node, collection, "is_sought", sought)
+            case ast.For(ast.Tuple(), items) | ast.comprehension(ast.Tuple(), items):
+                self._send(items, Unpacking(self._source, items), "iterates")
             case ast.Try([statement], [_, *_]):
                 self._attempts.add(statement)
             case ast.Expr(ast.Call(function, arguments) as call) if node not in self._attempts:
