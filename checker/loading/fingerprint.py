@@ -29,6 +29,7 @@ from typing import Any, NamedTuple
 
 import attrs
 
+from splitbrain.loading.source import nested_code
 from splitbrain.semantics.environment import Environment
 from splitbrain.spec.ownership import ownership_of
 
@@ -249,14 +250,6 @@ def _members(namespace: Mapping[str, Any]) -> list[tuple[str, Any]]:
     # The first use of a model stores the guards of its handlers under names such as "vote.when".
     names = [name for name in namespace.keys() - _DERIVED if "." not in name]
     return [(name, namespace[name]) for name in sorted(names)]
-
-
-def nested_code(code: CodeType) -> Iterator[CodeType]:
-    """This code, and that of all functions and classes inside it."""
-    yield code
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from nested_code(constant)
 
 
 def _operands(code: CodeType, operation: str) -> list[str]:

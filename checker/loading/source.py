@@ -172,6 +172,14 @@ def definition_of(module: str, code: CodeType) -> ast.FunctionDef | None:
     return _functions(module).get((code.co_name, code.co_firstlineno))
 
 
+def nested_code(code: CodeType) -> Iterator[CodeType]:
+    """This code, and that of all functions and classes inside it."""
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from nested_code(constant)
+
+
 def tree_of(function: Any) -> Any:
     """Return the syntax tree of a function or lambda; None if its source cannot be read."""
     code = getattr(function, "__code__", None)

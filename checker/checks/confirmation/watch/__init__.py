@@ -16,7 +16,7 @@ Every value goes to `stand_ins.py`, which replaces a set by one that iterates in
 cache from answering instead. An order that was read before the check, as by the constant
 `list(PEERS)`, is an input of the check.
 
-The operands of comparisons also go to `comparisons.py`, and conditions and discarded results to
-`sites.py`. A site is judged after all calls, so one value that makes sense there clears it. What the
-other values mean is decided by `mismatches.py`, with the fields and texts of `known_values.py`.
+The operands of comparisons also go to the *sites* of `comparisons.py`, and conditions to those of
+`conditions.py`. `sites.py` judges each site after all calls, so one value that makes sense there clears
+it. `mismatches.py` decides what other values mean, with the fields and texts of `known_values.py`.
 """

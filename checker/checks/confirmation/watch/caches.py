@@ -46,7 +46,7 @@ class Caches:
 
     def meet(self, owner: Any) -> Any:
         """Let an object compute its cached properties again, and return it."""
-        if id(owner) not in self._owners and cached_properties(type(owner)):
+        if id(owner) not in self._owners and cached_properties(owner.__class__):
             self._owners[id(owner)] = owner, _take_cached_values(owner)
             self.are_used = True
         return owner
@@ -75,7 +75,7 @@ class Caches:
 
 def _take_cached_values(owner: Any) -> dict[str, Any]:
     values = {}
-    for name in cached_properties(type(owner)):
+    for name in cached_properties(owner.__class__):
         is_slot = isinstance(getattr_static(owner, name, None), MemberDescriptorType)
         if is_slot or name in getattr(owner, "__dict__", ()):
             # An empty slot raises this.
@@ -86,9 +86,9 @@ def _take_cached_values(owner: Any) -> dict[str, Any]:
 
 
 @cache
-def cached_properties(cls: type) -> list[str]:
+def cached_properties(cls: Any) -> list[str]:
     """Their names. In a class with slots, attrs gives each a slot, which `__getattr__` fills."""
-    names = []
+    names: list[str] = []
     for members in (vars(base) for base in cls.__mro__ if not is_trusted(str(base.__module__))):
         names += (name for name in members if type(members[name]) is cached_property)
         if "__getattr__" in members and "__attrs_attrs__" in members:

@@ -123,7 +123,8 @@ class _Watch:
 
 def _property_calls(record: Record, most: int) -> Iterator[list[_Call]]:
     """An even sample for each property and bound, and further calls until each view has occurred."""
-    for prop, values in (*record.system.bound_results.items(), *record.monitor.values.items()):
+    results: dict[Property, Any] = {**record.system.bound_results, **record.monitor.values}
+    for prop, values in results.items():
         # The bound on the spread of epochs is not one of the model's functions.
         if prop.function.__module__ == System.__module__:
             continue

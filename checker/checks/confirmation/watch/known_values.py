@@ -39,13 +39,15 @@ class KnownValues:
         """For each class and field, its values and their parts by `id()`."""
         contents: dict[tuple[type, str], dict[int, Any]] = defaultdict(dict)
         tables = [system.model_cache.value for system in self._systems]
-        waiting = [((object, ""), table[at]) for table in tables for at in range(len(table))]
+        waiting: list[Any] = [
+            ((object, ""), table[at]) for table in tables for at in range(len(table))
+        ]
         while waiting:
             field, value = waiting.pop()
             if id(value) in contents[field]:
                 continue
             contents[field][id(value)] = value
-            cls = type(value)
+            cls: Any = type(value)
             if parts := value_type(cls).parts:
                 fields = chain([(cls, name) for name in _field_names(cls)], repeat(field))
                 waiting += zip(fields, parts(value), strict=False)

@@ -12,8 +12,9 @@ from enum import Enum
 from inspect import isroutine
 from typing import Any, NamedTuple
 
+from splitbrain.checks.confirmation.watch.conditions import why_uncalled
 from splitbrain.checks.confirmation.watch.known_values import KnownValues, is_held
-from splitbrain.checks.confirmation.watch.sites import is_literal, why_uncalled
+from splitbrain.checks.confirmation.watch.sites import is_literal
 from splitbrain.spec.values import Id
 
 #: How similar a typing error is to its word at least.
@@ -110,7 +111,7 @@ def _parts(left: Any, right: Any, place: tuple[int, ...] = ()) -> Iterator[tuple
 def _are_alike(left: Any, right: Any) -> bool:
     if type(left) is type(right):
         return True
-    answers = (type(a).__eq__(a, b) for a, b in ((left, right), (right, left)))
+    answers = (type(a).__eq__(a, b) for a, b in ((left, right), (right, left)))  # type: ignore[call-arg]
     try:
         return any(answer is not NotImplemented for answer in answers)
     except Exception:
@@ -135,13 +136,10 @@ def _wrong_kind(
             return why_uncalled(one) if _kind(other) else ""
         if isinstance(one, type) and known.is_record(other) and isinstance(other, one):
             return f"{one.__name__} is a class: write isinstance(..., {one.__name__})"
-        is_state = known.is_record(one) and isinstance(getattr(one, "id", None), Id)
-        if (
-            is_state
-            and isinstance(other, Id)
-            and not is_held(known.fields(written.fields), one, other)
-        ):
-            return f"a {type(one).__name__} is compared with an id: compare its .id"
+        has_id = known.is_record(one) and isinstance(getattr(one, "id", None), Id)
+        if has_id and isinstance(other, Id):
+            is_mixed = is_held(known.fields(written.fields), one, other)
+            return "" if is_mixed else f"a {type(one).__name__} is no id: compare its .id"
     kinds = [_kind(each) or known.is_record(each) for each in (left, right)]
     # Messages and roles of several classes are compared on purpose, and so are other objects.
     if not all(kinds) or all(map(known.is_record, (left, right))):
@@ -257,10 +255,8 @@ def _is_misspelt(text: str, value: str, known: KnownValues) -> bool:
     # A library may report further words, which often extend others, as "unlocked" does.
     if text in value or value in text or abs(len(text) - len(value)) > 1:
         return False
-    return (
-        sorted(text) == sorted(value)
-        or SequenceMatcher(None, text, value).ratio() >= _TYPO_SIMILARITY
-    )
+    is_similar = SequenceMatcher(None, text, value).ratio() >= _TYPO_SIMILARITY
+    return is_similar or sorted(text) == sorted(value)
 
 
 def _normal(value: Any) -> str:

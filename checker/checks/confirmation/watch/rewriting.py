@@ -14,10 +14,10 @@ from types import CodeType, FrameType, FunctionType
 from typing import Any
 
 from splitbrain.checks.confirmation.watch.caches import is_trusted
+from splitbrain.checks.confirmation.watch.compiling import tapped
 from splitbrain.checks.confirmation.watch.sites import Evidence
-from splitbrain.checks.confirmation.watch.taps import tapped
 from splitbrain.host.undo import hold, on_exit, set_attribute
-from splitbrain.loading.fingerprint import nested_code
+from splitbrain.loading.source import nested_code
 from splitbrain.semantics.calls.references import References
 from splitbrain.spec.ownership import Ownership
 

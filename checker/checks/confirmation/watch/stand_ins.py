@@ -177,7 +177,7 @@ class StandIns(Inactive):
         return self._copied(value) if type(value) is frozenset else constant(value)
 
     def _copy(self, value: Any) -> Any:
-        cls = type(value)
+        cls: Any = type(value)
         if cls in _STAND_IN_CLASSES:
             members = [*map(self._part, value)]
             is_kept = (cls is set or len(members) < 2) and all(map(is_, members, value))
@@ -233,7 +233,7 @@ def _iterate(self: Any) -> Iterator[Any]:
 class _FrozenSet(frozenset[Any], metaclass=_StandInClass):
     __slots__ = ()
     stands_for = frozenset
-    __class__ = property(lambda self: frozenset)  # type: ignore[assignment]
+    __class__ = property(lambda self: frozenset)
     __iter__ = _iterate
 
     def __repr__(self) -> str:
@@ -242,7 +242,7 @@ class _FrozenSet(frozenset[Any], metaclass=_StandInClass):
 
 class _Set(set[Any], metaclass=_StandInClass):
     stands_for = set
-    __class__ = property(lambda self: set)  # type: ignore[assignment]
+    __class__ = property(lambda self: set)
     __iter__ = _iterate
     #: The plain set that other code may hold, and that gets every change.
     original: set[Any] | None = None

@@ -1,34 +1,27 @@
-"""Compiles a function again, with taps that pass on the values of its expressions.
+"""Inserts taps into a syntax tree, which pass on the values of its expressions.
 
 A tap returns the value that it gets, or an equal stand-in, and every operator stays in its place. The
 rewritten function therefore computes what the original does. Its taps are constants of its code.
 """
 
-import __future__
-
 import ast
-import linecache
 from collections.abc import Mapping
-from contextlib import suppress
-from functools import lru_cache
-from inspect import CO_OPTIMIZED
-from types import CodeType
 from typing import Any
 
 from splitbrain.checks.confirmation.watch import stand_ins
 from splitbrain.checks.confirmation.watch.comparisons import Comparison, Pattern
-from splitbrain.checks.confirmation.watch.sites import (
+from splitbrain.checks.confirmation.watch.conditions import (
     Alternative,
     Condition,
     FixedCondition,
+    why_fixed,
+)
+from splitbrain.checks.confirmation.watch.sites import (
     Source,
     Statement,
     Unpacking,
     is_literal,
-    why_fixed,
 )
-from splitbrain.host.undo import catch_warnings, restoring
-from splitbrain.loading.fingerprint import nested_code
 
 #: The expressions whose value is new and no set, or is that of one of their parts.
 _WITHOUT_SETS = (
@@ -40,73 +33,6 @@ _WITHOUT_SETS = (
 _ANNOTATIONS = ("annotation", "returns", "type_params")
 #: An immutable collection takes an argument only to compare it with its members, unless it adds it.
 _SEARCHES = {*vars(tuple), *vars(frozenset), *vars(Mapping)} - {"union"}
-
-
-def tapped(code: CodeType) -> CodeType | None:
-    """The rewritten code of a function; None if it has no source."""
-    # A generator expression runs only once, and is rewritten with the function around it.
-    if not code.co_flags & CO_OPTIMIZED or code.co_name == "<genexpr>":
-        return None
-    linecache.checkcache(code.co_filename)
-    # Tracebacks find the text of `python -c`, and of an interactive session, in the second way.
-    lines = linecache.getlines(code.co_filename) or linecache._getlines_from_code(code)  # type: ignore[attr-defined]
-    source = Source(code.co_filename, "".join(lines))
-    flags = code.co_flags & __future__.annotations.compiler_flag
-    return _file(source, flags).version_of(code)
-
-
-@lru_cache(maxsize=64)
-def _file(source: Source, flags: int) -> _File:
-    return _File(source, flags)
-
-
-class _File:
-    """Rewrites each top-level statement when one of its functions is first needed."""
-
-    def __init__(self, source: Source, flags: int) -> None:
-        self._source = source
-        self._flags = flags | ast.PyCF_ALLOW_TOP_LEVEL_AWAIT
-        self._versions: dict[Any, CodeType] = {}
-        self._waiting: list[Any] = []
-        # The file may have been edited since its import.
-        with suppress(SyntaxError):
-            self._waiting = self._compile(source.text, ast.PyCF_ONLY_AST).body
-
-    def version_of(self, code: CodeType) -> CodeType | None:
-        for statement in [each for each in self._waiting if code.co_firstlineno in _lines(each)]:
-            self._waiting.remove(statement)
-            tapper = _SiteTapper(self._source)
-            module = _with_taps(self._compile(ast.Module([tapper.visit(statement)])), tapper.taps)
-            self._versions |= {_key(each): each for each in nested_code(module)}
-        return self._versions.get(_key(code))
-
-    @restoring
-    def _compile(self, source: str | ast.Module, flags: int = 0) -> Any:
-        # The import has shown them.
-        catch_warnings(action="ignore")
-        return compile(source, self._source.file, "exec", self._flags | flags, dont_inherit=True)
-
-
-def _lines(statement: Any) -> range:
-    first = min(each.lineno for each in (statement, *getattr(statement, "decorator_list", ())))
-    return range(first, statement.end_lineno + 1)
-
-
-def _with_taps(code: CodeType, taps: Mapping[str, Any]) -> CodeType:
-    constants = [
-        _with_taps(each, taps) if type(each) is CodeType else each for each in code.co_consts
-    ]
-    return code.replace(
-        co_consts=tuple(taps.get(each, each) if type(each) is str else each for each in constants)
-    )
-
-
-def _key(code: CodeType) -> Any:
-    """What identifies a function before and after its rewriting, and that of pytest."""
-    # Only functions without a name can share a line.
-    spans = code.co_positions() if code.co_name.startswith("<") else ()
-    end = max(((line, column) for _, line, _, column in spans if column), default=None)
-    return code.co_qualname, code.co_firstlineno, code.co_freevars, end
 
 
 class _ValueTapper:
@@ -171,7 +97,7 @@ def _span(node: Any) -> dict[str, Any]:
     return {name: getattr(node, name) for name in node._attributes}
 
 
-class _SiteTapper(_ValueTapper):
+class Tapper(_ValueTapper):
     """Also passes operands, conditions and discarded results to their sites."""
 
     def __init__(self, source: Source) -> None:
