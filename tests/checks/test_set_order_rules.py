@@ -166,6 +166,13 @@ def test_any_other_use_of_a_set_holds(picking, name):
     picking(*INDEPENDENT[name]).assert_holds()
 
 
+def test_a_complete_search_refuses_a_dependence_even_if_it_has_found_a_violation(load):
+    source = PICKING.format(expression="first(x)", constants="")
+    source = source.replace("    return True", "    return views[0].picked is None")
+    with pytest.raises(ModelError, match=DEPENDS):
+        check(load(source).Model(nodes=1), engine="reference")
+
+
 def test_the_order_of_alternatives_is_no_dependence(load):
     source = PICKING.format(expression="1", constants="")
     source = source.replace("return Node(id)", "return [Node(id, row=(n,)) for n in {1, 2}]")

@@ -101,7 +101,7 @@ def checked(load):
 )
 def test_the_error_has_the_line_and_the_member(checked, options):
     line = VIEW.count("\n") + 4
-    message = f"written.py:{line}: `v.role == 'owner'` tests nothing.* such as Role.OWNER"
+    message = f"written.py:{line}: mine: `v.role == 'owner'` tests nothing.* such as Role.OWNER"
     with pytest.raises(ModelError, match=message):
         checked(invariant('v.role == "owner"'), **options)
 

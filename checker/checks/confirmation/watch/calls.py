@@ -52,13 +52,16 @@ class _Call(NamedTuple):
 
 
 @restoring
-def watch_calls(records: Sequence[Record], *, is_sample: bool = False) -> str:
+def watch_calls(
+    records: Sequence[Record], *, is_sample: bool = False, judges_sites: bool = True
+) -> str:
     """Raise ModelError if a result depends on the order of a set, or an expression tests nothing.
 
     Returns why the order could not be varied, or "".
 
     Args:
         records: Those of one model, with the same properties.
+        judges_sites: If False, test only the order.
     """
     watch = _Watch(records)
     most = FEW_CALLS if is_sample else ALL_CALLS
@@ -68,8 +71,9 @@ def watch_calls(records: Sequence[Record], *, is_sample: bool = False) -> str:
         for calls in chain(_property_calls(record, most), _model_calls(record.system, most)):
             doubt = repeater.repeat(calls) or doubt
     doubt = watch.rewriting.escape or doubt
-    watch.repeat_real_code()
-    watch.raise_mistakes()
+    if judges_sites:
+        watch.repeat_real_code()
+        watch.raise_mistakes()
     return doubt
 
 

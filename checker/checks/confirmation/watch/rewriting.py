@@ -106,7 +106,7 @@ class Rewriting:
         for code in nested_code(version):
             if id(code) not in self._settled:
                 self._settled[id(code)] = code
-                self._evidence.add_sites(code.co_consts, is_users=is_users)
+                self._evidence.add_sites(code, is_users=is_users)
         return True
 
     def _can_reach_set(self, frame: FrameType) -> bool:

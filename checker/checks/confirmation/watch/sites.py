@@ -5,10 +5,12 @@ a mistake. The first value that makes sense there closes it.
 """
 
 import ast
-from collections.abc import Collection, Iterable, Mapping
+import re
+from collections.abc import Collection, Mapping
 from enum import Enum, auto
 from functools import cached_property
 from os.path import basename
+from types import CodeType
 from typing import Any, NamedTuple
 
 from splitbrain.checks.confirmation.watch.known_values import KnownValues
@@ -38,15 +40,16 @@ class Evidence:
 
     def __init__(self) -> None:
         self.caller = Caller.MODEL
-        self._sites: list[Site] = []
+        #: For each, the name of its function. A guard in a lambda has that of its class.
+        self._sites: dict[Site, str] = {}
         on_exit(self._close)
 
-    def add_sites(self, constants: Iterable[Any], *, is_users: bool) -> None:
+    def add_sites(self, code: CodeType, *, is_users: bool) -> None:
         """Begin to watch the sites among the constants of some code."""
-        for site in constants:
+        for site in code.co_consts:
             # A library may compare what it likes, but its helper can lose an explanation too.
             if isinstance(site, Site) and (is_users or site.loses_explanation):
-                self._sites.append(site)
+                self._sites[site] = re.sub(r"(^|\.)<\w+>", "", code.co_qualname)
                 site.reset(self)
 
     def _close(self) -> None:
@@ -56,10 +59,10 @@ class Evidence:
     def mistakes(self, known: KnownValues) -> list[str]:
         """The location, problem and fix of each, in the order of their lines."""
         found: dict[tuple[str, int], str] = {}
-        for site in self._sites:
+        for site, function in self._sites.items():
             if site.is_open and (problem := site.problem(known)):
                 line = basename(site.source.file), site.node.lineno
-                found.setdefault(line, f"`{site.text}` {problem}")
+                found.setdefault(line, f"{function or 'lambda'}: `{site.text}` {problem}")
         return [f"{file}:{line}: {text}" for (file, line), text in sorted(found.items())]
 
 
