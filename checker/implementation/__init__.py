@@ -38,5 +38,5 @@ under which the code ran.
 **Confirmation.** Before a report, `stepping/live_run.py` repeats each counterexample on fresh nodes,
 which stay alive for the whole run. Before "holds", `stepping/key_test.py` also tests that inputs which
 lead to the same key lead to the same behaviour. `stepping/adapter_calls.py` offers a sample of the
-steps to `checks/confirmation/watch/`, which finds the comparisons that cannot be true.
+steps to `checks/watch/`, which finds the comparisons that cannot be true.
 """

@@ -11,9 +11,9 @@ from attrs import evolve
 
 from splitbrain import Outcome, check, invariant
 from splitbrain.checks.confirmation import confirm
-from splitbrain.checks.confirmation.watch import calls
-from splitbrain.checks.confirmation.watch.orders import Order
 from splitbrain.checks.reducing.auto_reduction import SizeTest
+from splitbrain.checks.watch import calls
+from splitbrain.checks.watch.orders import Order
 from splitbrain.errors import ModelError
 from splitbrain.models.bully.model import Bully
 from splitbrain.semantics.stop_reason import StopReason

@@ -3,7 +3,7 @@
 import pytest
 
 from splitbrain import check
-from splitbrain.checks.confirmation.watch import calls
+from splitbrain.checks.watch import calls
 from splitbrain.errors import ModelError
 from splitbrain.loading.expressions import view_attributes
 from splitbrain.loading.lint import lint
@@ -241,6 +241,7 @@ def test_guards_and_handlers_are_watched_too(model, code):
         "[s, s.promoted()].pop()",
         "{}.setdefault(s, s.promoted())",
         "explain(s)",
+        "(lambda s: evolve(s, term=s.term))(s)",
         "try: evolve(s, term=1)\n        except ValueError: pass",
         "if self.tie_break: self.tie_break()",
         'if getattr(self, "tie_break", None): pass',

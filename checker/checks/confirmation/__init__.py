@@ -5,7 +5,7 @@ caches that outcome. The search could then miss a violation. `confirm.py` theref
 
 - It repeats a sample of the model's calls on copies of their arguments, and compares the results. A
   failure table skips this test for a shipped model that nobody has patched.
-- For a user's code, `watch/` also repeats calls with sets that iterate in other orders, and finds the
+- For a user's code, `checks/watch/` also repeats calls with sets in other orders, and finds the
   expressions that test nothing. A hunt, or a search that another one replaces, repeats only a sample.
 - It replays each counterexample on a new `System`.
 - After a complete search with symmetry reduction, it verifies every call under every renaming of the

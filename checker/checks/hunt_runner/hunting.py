@@ -196,7 +196,7 @@ class _Coordinator:
         if not has_users_code(plan.protocol, plan.properties):
             return
         # Imported late, because shipped models need no parser.
-        from splitbrain.checks.confirmation.watch.calls import Record, watch_calls
+        from splitbrain.checks.watch.calls import Record, watch_calls
 
         testbeds = self._hunter.testbeds_with_calls()[:WATCHED_TESTBEDS]
         records = [Record(each.system, each.watcher.monitor, plan.properties) for each in testbeds]

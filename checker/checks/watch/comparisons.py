@@ -9,9 +9,9 @@ from itertools import product
 from types import FrameType
 from typing import Any
 
-from splitbrain.checks.confirmation.watch.known_values import KnownValues
-from splitbrain.checks.confirmation.watch.mismatches import Written, are_equal, mistake
-from splitbrain.checks.confirmation.watch.sites import (
+from splitbrain.checks.watch.known_values import KnownValues
+from splitbrain.checks.watch.mismatches import Written, are_equal, mistake
+from splitbrain.checks.watch.sites import (
     Caller,
     Evidence,
     Site,

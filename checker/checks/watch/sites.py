@@ -13,8 +13,8 @@ from os.path import basename
 from types import CodeType
 from typing import Any, NamedTuple
 
-from splitbrain.checks.confirmation.watch.known_values import KnownValues
-from splitbrain.checks.confirmation.watch.stand_ins import INACTIVE, STAND_INS
+from splitbrain.checks.watch.known_values import KnownValues
+from splitbrain.checks.watch.stand_ins import INACTIVE, STAND_INS
 from splitbrain.host.undo import on_exit
 from splitbrain.loading.findings import DISCARDED_COPY
 
@@ -133,7 +133,7 @@ class Statement(Site):
             # A call on a mutable object has an effect.
             if result is None or not given or type(given[0]).__hash__ is None:
                 self.is_open = False
-            elif any(type(each) is type(result) and each is not result for each in given):
+            elif any(type(each) is type(result) and (each == result) is False for each in given):
                 self._seen[0] = result
         return result
 

@@ -7,8 +7,8 @@ from inspect import isroutine
 from types import NoneType
 from typing import Any
 
-from splitbrain.checks.confirmation.watch.known_values import KnownValues
-from splitbrain.checks.confirmation.watch.sites import Caller, Site, Source, is_literal
+from splitbrain.checks.watch.known_values import KnownValues
+from splitbrain.checks.watch.sites import Caller, Site, Source, is_literal
 from splitbrain.spec.values import Id
 
 _WHOLE_COMPARISON = "write a whole comparison, as in `x == a or x == b` or `x in (a, b)`"

@@ -6,12 +6,12 @@ from functools import partial
 from itertools import chain, zip_longest
 from typing import Any, NamedTuple
 
-from splitbrain.checks.confirmation.watch.caches import Caches
-from splitbrain.checks.confirmation.watch.known_values import KnownValues
-from splitbrain.checks.confirmation.watch.orders import MAX_ORDERS, Order
-from splitbrain.checks.confirmation.watch.rewriting import Rewriting
-from splitbrain.checks.confirmation.watch.sites import Caller, Evidence
-from splitbrain.checks.confirmation.watch.stand_ins import INACTIVE, STAND_INS, StandIns, constant
+from splitbrain.checks.watch.caches import Caches
+from splitbrain.checks.watch.known_values import KnownValues
+from splitbrain.checks.watch.orders import MAX_ORDERS, Order
+from splitbrain.checks.watch.rewriting import Rewriting
+from splitbrain.checks.watch.sites import Caller, Evidence
+from splitbrain.checks.watch.stand_ins import INACTIVE, STAND_INS, StandIns, constant
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import on_exit, pause_garbage_collection, restoring, set_attribute
 from splitbrain.loading.expressions import register_source

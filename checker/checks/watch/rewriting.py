@@ -13,9 +13,9 @@ from threading import RLock
 from types import CodeType, FrameType, FunctionType
 from typing import Any
 
-from splitbrain.checks.confirmation.watch.caches import is_trusted
-from splitbrain.checks.confirmation.watch.compiling import tapped
-from splitbrain.checks.confirmation.watch.sites import Evidence
+from splitbrain.checks.watch.caches import is_trusted
+from splitbrain.checks.watch.compiling import tapped
+from splitbrain.checks.watch.sites import Evidence
 from splitbrain.host.undo import hold, on_exit, set_attribute
 from splitbrain.loading.source import nested_code
 from splitbrain.semantics.calls.references import References

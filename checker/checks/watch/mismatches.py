@@ -12,9 +12,9 @@ from enum import Enum
 from inspect import isroutine
 from typing import Any, NamedTuple
 
-from splitbrain.checks.confirmation.watch.conditions import why_uncalled
-from splitbrain.checks.confirmation.watch.known_values import KnownValues, is_held
-from splitbrain.checks.confirmation.watch.sites import is_literal
+from splitbrain.checks.watch.conditions import why_uncalled
+from splitbrain.checks.watch.known_values import KnownValues, is_held
+from splitbrain.checks.watch.sites import is_literal
 from splitbrain.spec.values import Id
 
 #: How similar a typing error is to its word at least.

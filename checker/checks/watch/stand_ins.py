@@ -14,8 +14,8 @@ from operator import is_
 from types import GeneratorType, GenericAlias
 from typing import Any
 
-from splitbrain.checks.confirmation.watch.caches import CACHE, Caches, cached_properties
-from splitbrain.checks.confirmation.watch.orders import Order
+from splitbrain.checks.watch.caches import CACHE, Caches, cached_properties
+from splitbrain.checks.watch.orders import Order
 from splitbrain.host.undo import on_exit
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.ownership import BY_LOCATION, Owner

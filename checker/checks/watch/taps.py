@@ -8,15 +8,15 @@ import ast
 from collections.abc import Mapping
 from typing import Any
 
-from splitbrain.checks.confirmation.watch import stand_ins
-from splitbrain.checks.confirmation.watch.comparisons import Comparison, Pattern
-from splitbrain.checks.confirmation.watch.conditions import (
+from splitbrain.checks.watch import stand_ins
+from splitbrain.checks.watch.comparisons import Comparison, Pattern
+from splitbrain.checks.watch.conditions import (
     Alternative,
     Condition,
     FixedCondition,
     why_fixed,
 )
-from splitbrain.checks.confirmation.watch.sites import (
+from splitbrain.checks.watch.sites import (
     Source,
     Statement,
     Unpacking,

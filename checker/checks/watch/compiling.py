@@ -10,8 +10,8 @@ from inspect import CO_OPTIMIZED
 from types import CodeType
 from typing import Any
 
-from splitbrain.checks.confirmation.watch.sites import Source
-from splitbrain.checks.confirmation.watch.taps import Tapper
+from splitbrain.checks.watch.sites import Source
+from splitbrain.checks.watch.taps import Tapper
 from splitbrain.host.undo import catch_warnings, restoring
 from splitbrain.loading.source import nested_code
 
