@@ -117,6 +117,12 @@ DEPENDENT = {
     "class of a value": ("next(map(tuple, map(x.__class__, [(1, 2)])))", ""),
     "inside a constant": ("[a for a, b in self._PAIRS][0]", ""),
     "inside a mapping": ("next(itertools.chain(*BY.values()))", "BY = {'a': {1, 2}}"),
+    "inside a partial": ("BEST(key=bool)", "BEST = functools.partial(max, {1, 2})"),
+    "stored by an operator": (
+        "stored(x)",
+        "def stored(x):\n  by = [frozenset()]\n  by[0] |= x\n  return next(itertools.chain(*by))",
+    ),
+    "class of a result": ("1 if first({1, 2}) == 1 else True", ""),
     "subclass": ("first(Group(x))", GROUP),
     "field of an object": ("first(Tally({1, 2}).seen)", TALLY),
     "behind a test of the class": ("type(x) in SETS and first(x)", "SETS = (set, frozenset)"),
@@ -141,6 +147,15 @@ INDEPENDENT = {
     "copy of a constant": ("copy.copy(ALL).pop() and len(ALL)", "ALL = {1}"),
     "inner cache": ("functools.cache(lambda: min(x))()", ""),
     "pattern": ("kind(1)", "def kind(n):\n  match n:\n    case 1 | 2: return min({1, 2})"),
+    "changed copy of a constant": (
+        "counted(copy.deepcopy(EMPTY))",
+        "EMPTY = {'yes': set(), 'count': 0}\ndef add(t, n=1): t['count'] += n\n"
+        "def counted(t):\n  add(t)\n  return t['count']",
+    ),
+    "cached object": (
+        "settings()['quorum']",
+        "settings = functools.lru_cache(lambda: {'quorum': 2})\nsettings()['quorum'] = 3",
+    ),
     "lock": ("LOCK.locked()", "import threading\nLOCK = threading.Lock()"),
     "library": ("nx.is_connected(nx.complete_graph(x))", "import networkx as nx"),
 }
@@ -215,11 +230,15 @@ def test_no_pass_is_given_while_other_tools_monitor_the_process(picking):
 
 
 def test_the_model_is_left_as_it_was(load):
-    module = load(PICKING.format(expression="first(Group(x))", constants=GROUP))
+    constants = f"{GROUP}ROW = [{{1, 2}}]"
+    module = load(
+        PICKING.format(expression="ROW and cached() and first(Group(x))", constants=constants)
+    )
     code, frozen_objects = module.first.__code__, gc.get_freeze_count()
     with pytest.raises(ModelError, match=DEPENDS):
         check(module.Model(nodes=1), engine="reference")
     assert module.first.__code__ is code
+    assert type(module.ROW[0]) is set and module.cached.cache_info().currsize == 1
     assert "__iter__" not in vars(module.Group)
     assert not sys.monitoring.get_tool(4)
     assert bool(gc.get_freeze_count()) == bool(frozen_objects)
@@ -249,10 +268,10 @@ def test_a_patch_of_a_shipped_model_is_watched(monkeypatch):
         check(Bully(nodes=2), engine="reference")
 
 
-def test_calls_beyond_the_further_orders_are_repeated_once(picking, monkeypatch):
+def test_every_call_is_repeated_in_an_order_and_its_reverse(picking, monkeypatch):
     monkeypatch.setattr(calls, "FURTHER_ORDERS", 0)
     with pytest.raises(ModelError, match=DEPENDS):
-        picking("first(x) if s.id.number == 2 else min(x)")
+        picking("max(x, key=lambda n: n < 3) if s.id.number == 1 else min(x)")
 
 
 @pytest.mark.ci

@@ -11,6 +11,7 @@ from splitbrain.loading.lint import lint
 MODEL = """
 import operator
 from collections import Counter
+from contextlib import suppress
 from enum import Enum, Flag, StrEnum, auto
 from typing import NamedTuple
 from attrs import evolve, frozen
@@ -81,6 +82,11 @@ class Node:
 
     def is_safe(self):
         return self.role is not Role.LEADER
+
+    def checked(self, number):
+        if self.id.number == number:
+            raise ValueError
+        return self
 
     def promoted(self):
         return evolve(self, term=self.term + 1)
@@ -241,6 +247,7 @@ def test_guards_and_handlers_are_watched_too(model, code):
         "[s, s.promoted()].pop()",
         "{}.setdefault(s, s.promoted())",
         "explain(s)",
+        "with suppress(ValueError): s.checked(1)",
         "(lambda s: evolve(s, term=s.term))(s)",
         "try: evolve(s, term=1)\n        except ValueError: pass",
         "if self.tie_break: self.tie_break()",

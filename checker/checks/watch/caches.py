@@ -1,13 +1,18 @@
-"""Empties the caches of a model, so that none answers for another order of sets."""
+"""Keeps the caches of a model from answering for another order of sets.
+
+A cached function that the code names is first called without its cache. If that reads no order, the
+cache answers after all, so an object that it holds keeps its identity and its changes.
+"""
 
 import gc
 from collections.abc import Iterable
 from contextlib import suppress
-from functools import cache, cached_property
+from functools import WRAPPER_ASSIGNMENTS, cache, cached_property, wraps
 from inspect import getattr_static
 from types import MemberDescriptorType
 from typing import Any
 
+from splitbrain.checks.watch.orders import Order
 from splitbrain.host.undo import on_exit
 from splitbrain.spec.ownership import BY_LOCATION, Owner
 
@@ -15,27 +20,68 @@ CACHE = type(cache(len))
 
 
 class Caches:
-    """Only a cache that the repeated calls use is emptied, also when the enclosing undo scope ends."""
+    """It restores or empties the caches that it has changed when the enclosing undo scope ends."""
 
     def __init__(self) -> None:
-        #: Those that the code has named since they were emptied.
-        self._named: set[Any] = set()
-        #: Those that may run without a name, as a property does, each with its hits so far.
-        self._suspects: dict[Any, int] = {}
-        self._used: set[Any] = set()
-        #: Whether a cache may have answered some call.
+        #: The order of the running call.
+        self.order: Order | None = None
+        #: Whether a result that depends on an order may have been cached.
         self.are_used = False
+        #: The calls of cached functions that read no order, and the results of the others.
+        self._orderless: set[Any] = set()
+        self._results: dict[Any, Any] = {}
+        #: Those of the former that the running call has added.
+        self._new_orderless: list[Any] = []
+        #: Those that may run without a name, as a property does, each with its known hits.
+        self._suspects: dict[Any, int] = {}
+        #: The suspects that have done so. They can only be emptied.
+        self._unnamed: set[Any] = set()
         #: By `id()`: each object with cached properties that the code has met, and their old values.
         self._owners: dict[int, tuple[Any, dict[str, Any]]] = {}
         on_exit(self.clear)
 
-    def name(self, function: Any) -> Any:
-        """Note a cache that the code is about to call, and return it."""
-        if function not in self._named and not is_trusted(str(function.__module__)):
-            self._named.add(function)
-            self.are_used = True
-            function.cache_clear()
-        return function
+    def bypassing(self, cached: Any) -> Any:
+        """What the code gets in place of a cached function."""
+
+        @wraps(cached, assigned=(*WRAPPER_ASSIGNMENTS, "cache_info", "cache_clear"))
+        def call(*arguments: Any, **keywords: Any) -> Any:
+            key = cached, arguments, *keywords.items()
+            order = self.order
+            if order and key not in self._orderless and key not in self._results:
+                reads = order.reads
+                result = cached.__wrapped__(*arguments, **keywords)
+                if order.reads == reads:
+                    self._orderless.add(key)
+                    self._new_orderless.append(key)
+                else:
+                    self._results[key] = result
+            if order and key in self._results:
+                self.are_used = True
+                order.reads += 1
+                return self._results[key]
+            hits = cached.cache_info().hits
+            result = cached(*arguments, **keywords)
+            if cached in self._suspects:
+                self._suspects[cached] += cached.cache_info().hits - hits
+            return result
+
+        return call
+
+    def end_call(self, *, is_rewritten: bool) -> bool:
+        """Returns whether the call counts: all its code was rewritten, and no new suspect answered."""
+        self.order = None
+        counts = is_rewritten
+        for each, hits in self._suspects.items():
+            self._suspects[each] = each.cache_info().hits
+            if is_rewritten and self._suspects[each] > hits and each not in self._unnamed:
+                self._unnamed.add(each)
+                self.are_used = True
+                counts = False
+        if not counts:
+            self._orderless.difference_update(self._new_orderless)
+            self.clear()
+        self._new_orderless.clear()
+        return counts
 
     def suspect(self, members: Iterable[Any]) -> None:
         """Note the caches among the members of a module or a class, and in their wrappers."""
@@ -51,21 +97,11 @@ class Caches:
             self.are_used = True
         return owner
 
-    def add_used(self) -> bool:
-        """Returns whether a further suspect has answered a call, which must then be repeated."""
-        used = {each for each, hits in self._suspects.items() if each.cache_info().hits > hits}
-        used -= self._used | self._named
-        self._used |= used
-        self.are_used |= bool(used)
-        return bool(used)
-
     def clear(self) -> None:
         """Forget every result that may depend on an order."""
-        for each in (*self._named, *self._used):
+        self._results.clear()
+        for each in self._unnamed:
             each.cache_clear()
-            if each in self._suspects:
-                self._suspects[each] = 0
-        self._named.clear()
         for owner, values in self._owners.values():
             _take_cached_values(owner)
             for name, value in values.items():

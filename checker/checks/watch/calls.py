@@ -19,17 +19,17 @@ from splitbrain.search.determinism import behaviour, holds, place_of
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.verified import has_users_code
 from splitbrain.search.sources import imported_modules
-from splitbrain.semantics.calls.invoke import place
+from splitbrain.semantics.calls.invoke import Effect, are_effects, place
 from splitbrain.semantics.calls.memoised_call import MemoisedCall
 from splitbrain.semantics.system import System
 from splitbrain.spec.ownership import defining_modules, ownership_of
 from splitbrain.spec.properties import Property
-from splitbrain.spec.values import Exact
+from splitbrain.spec.values import Exact, same, same_items
 
 #: About this many calls of each function are repeated: all that a search keeps, or a small sample.
 ALL_CALLS = MemoisedCall.SAMPLES
 FEW_CALLS = 256
-#: For each function, the most repetitions in further orders, as a multiple of `FEW_CALLS`.
+#: For each function, the repetitions in further orders, as a multiple of `FEW_CALLS`.
 FURTHER_ORDERS = 8
 #: The first repetitions of the calls take turns among this many orders.
 _FIRST_ORDERS = 6
@@ -179,13 +179,6 @@ class _Repeater:
 
         Returns why the order could not be varied, or "".
         """
-        doubt = self._repeat_in_orders(calls)
-        while self._caches.add_used():
-            self._cached_number = None
-            doubt = self._repeat_in_orders(calls)
-        return doubt
-
-    def _repeat_in_orders(self, calls: Sequence[_Call]) -> str:
         by_readers = defaultdict(list)
         for number in range(_FIRST_ORDERS):
             # The order that has read most, which a cache may pass on to a call that reads none.
@@ -206,8 +199,7 @@ class _Repeater:
         return ""
 
     def _result(self, call: _Call, number: int) -> tuple[Any, Order]:
-        """The result in one order, once no function has escaped the rewriting."""
-        stand_ins = self._stand_ins
+        """The result in one order, once no function and no cache has escaped it."""
         if number != self._cached_number:
             self._caches.clear()
             self._cached_number = number
@@ -218,16 +210,14 @@ class _Repeater:
         token = STAND_INS.set(self._active)
         try:
             while True:
-                stand_ins.order = None
                 function = self._prepared(call)
-                order = stand_ins.order = Order(number)
+                order = self._caches.order = Order(number)
                 result = self._rewriting.call(function, bool)
-                stand_ins.order = None
-                stand_ins.release_values()
-                if not self._rewriting.catch_up():
+                self._stand_ins.release_values()
+                if self._caches.end_call(is_rewritten=not self._rewriting.catch_up()):
                     return result, order
-                self._caches.clear()
         finally:
+            self._caches.order = None
             STAND_INS.reset(token)
 
     def _prepared(self, call: _Call) -> Callable[[], Any]:
@@ -237,13 +227,17 @@ class _Repeater:
         return partial(call.function.compute, *arguments)
 
     def _agree(self, call: _Call, first: Any, second: Any) -> bool:
-        """Most results are equal as they are, and `behaviour` hashes every part of them."""
-        if first == second:
-            return True
+        """Whether two results are the same for a search. Unlike `==`, this compares classes too."""
+        if are_effects(first) and are_effects(second):
+            values = _values_in(first), _values_in(second)
+            if first == second and same_items(*values):
+                return True
+            are_equal = behaviour(self._system, first) == behaviour(self._system, second)
+            return are_equal and _members(values[0]) == _members(values[1])
         if getattr(call.function, "is_start", False) and type(first) is type(second) is tuple:
             # A search tries every alternative.
-            return {Exact([each]) for each in first} == {Exact([each]) for each in second}
-        return bool(behaviour(self._system, first) == behaviour(self._system, second))
+            return _members(first) == _members(second)
+        return same(first, second)
 
     def _blame(self, call: _Call, result: Any) -> str:
         """Raise ModelError if an order has changed the result of a call. Otherwise return a doubt."""
@@ -264,14 +258,21 @@ class _Repeater:
         )
 
 
+def _values_in(effects: Sequence[Effect]) -> list[Any]:
+    return [value for each in effects for value in (each.local, each.others, *each.sends)]
+
+
+def _members(values: Iterable[Any]) -> set[Exact]:
+    return {Exact([value]) for value in values}
+
+
 def _by_further_order(groups: Iterable[list[tuple[_Call, Order]]]) -> dict[int, list[_Call]]:
     """The calls for each further order. The groups take turns, so that a rare branch gets its share."""
     chosen = defaultdict(list)
     remaining = FURTHER_ORDERS * FEW_CALLS
     for call, order in filter(None, chain.from_iterable(zip_longest(*map(_spread, groups)))):
-        if remaining <= 0:
-            break
-        for number in order.other_numbers():
+        # The reverse order is always tried, because it decides each tie in the other way.
+        for number in order.other_numbers()[: MAX_ORDERS if remaining > 0 else 1]:
             chosen[number].append(call)
             remaining -= 1
     return chosen

@@ -135,7 +135,7 @@ def _texts_in(value: Any, depth: int = 4) -> Iterator[str]:
     cls = value if issubclass(type(value), type) else type(value)
     if issubclass(cls, Enum):
         for name, member in cls.__members__.items():
-            yield from (name, name.lower(), str(member), str(member.value))
+            yield from (name, name.lower(), name.capitalize(), str(member), str(member.value))
     elif cls is value:
         yield cls.__name__
     elif issubclass(cls, str | Id):

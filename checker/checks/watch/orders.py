@@ -22,17 +22,20 @@ class Order:
         self._indexes: dict[frozenset[Any], int] = {}
         #: The functions and lines that have read an order.
         self.readers: set[tuple[str, int]] = set()
+        #: How often the call has read an order, or a cached result that depends on one.
+        self.reads = 0
 
     def arranged(self, members: list[Any]) -> list[Any]:
         """Two or more members, in this order."""
+        self.reads += 1
         index = self._indexes.setdefault(frozenset(members), len(self._indexes))
         members.sort(key=_rank)
         return [members[at] for at in _permutation(self._number, index, len(members))]
 
     def other_numbers(self) -> list[int]:
-        """The numbers of the distinct other orders of the sets that were read."""
-        sizes = tuple(map(len, self._indexes))
-        return [number for number in _distinct_numbers(sizes) if number != self._number]
+        """The numbers of the other orders of the sets that were read, beginning with the reverse."""
+        numbers = self._number ^ 1, *_distinct_numbers(tuple(map(len, self._indexes)))
+        return [number for number in dict.fromkeys(numbers) if number != self._number]
 
 
 def _rank(member: Any) -> Any:
@@ -44,13 +47,12 @@ def _rank(member: Any) -> Any:
 
 @cache
 def _permutation(number: int, index: int, size: int) -> tuple[int, ...]:
-    """The first numbers rotate the ascending and the descending order, so each member comes first."""
-    rotation, descends = divmod(number, 2)
-    places = [*range(size)][:: -1 if descends else 1]
-    if rotation < size:
-        return (*places[rotation:], *places[:rotation])
-    Random(index * len(_CANDIDATES) + number).shuffle(places)
-    return tuple(places)
+    """An odd number reverses the one before it. The first ones rotate, so each member comes first."""
+    rotation, is_reversed = divmod(number, 2)
+    places = [*range(rotation, size), *range(min(rotation, size))]
+    if rotation >= size:
+        Random(index * len(_CANDIDATES) + rotation).shuffle(places)
+    return tuple(reversed(places) if is_reversed else places)
 
 
 @cache

@@ -121,17 +121,20 @@ def is_literal(node: ast.expr) -> bool:
 class Statement(Site):
     """A call whose result is discarded. It is closed by any result but a changed copy."""
 
-    def given(self, value: Any) -> Any:
-        """The receiver of the call, or its first argument."""
+    _argument: Any = None
+
+    def argument(self, value: Any) -> Any:
+        """The first argument. `left` gets the receiver of a method, or else that argument too."""
         if self.is_open:
-            self._left = (*(self._left or ()), value)
+            self._argument = value
         return value
 
     def discards(self, result: Any) -> Any:
         if self.is_open:
-            given, self._left = self._left or (), None
+            given = self._left, self._argument
+            self._argument = None
             # A call on a mutable object has an effect.
-            if result is None or not given or type(given[0]).__hash__ is None:
+            if result is None or type(self._left).__hash__ is None:
                 self.is_open = False
             elif any(type(each) is type(result) and (each == result) is False for each in given):
                 self._seen[0] = result

@@ -5,13 +5,15 @@ rewritten, but it gets its sets from such values, and returns them in such value
 """
 
 import sys
-from collections.abc import Callable, Collection, Iterator
+from collections import deque
+from collections.abc import Callable, Collection, Iterable, Iterator
+from contextlib import suppress
 from contextvars import ContextVar
 from copy import copy
 from enum import Enum
-from functools import partial
+from functools import partial, wraps
 from operator import is_
-from types import GeneratorType, GenericAlias
+from types import GeneratorType, MappingProxyType, MethodType
 from typing import Any
 
 from splitbrain.checks.watch.caches import CACHE, Caches, cached_properties
@@ -23,6 +25,8 @@ from splitbrain.spec.values import Id, value_type
 
 #: The most values whose copies are kept from one call to the next.
 MAX_COPIES = 200_000
+#: Built-in code reads their parts.
+_COLLECTIONS = (set, list, deque, MappingProxyType, partial)
 
 type Replacer = Callable[[Any], Any] | None
 
@@ -41,12 +45,14 @@ class _Replacers(dict[type, Replacer]):
 class Inactive:
     """Replaces nothing. Another thread may run rewritten code, and a closure may outlive the calls."""
 
-    order: Order | None = None
-
     def __init__(self) -> None:
         #: For `watched` and for `constant`.
         self.replacers = _Replacers(lambda cls: None)
         self.copiers = self.replacers
+
+    @property
+    def order(self) -> Order | None:
+        return None
 
 
 INACTIVE = Inactive()
@@ -77,11 +83,19 @@ class StandIns(Inactive):
         self._sets: dict[int, tuple[Any, Any]] = {}
         self._caches = caches
         self._patched: list[tuple[type, str]] = []
-        self._replaced: list[tuple[dict[str, Any], str, Any]] = []
+        #: Each collection that has got a stand-in, with the key, the old value and the new one.
+        self._replaced: list[tuple[Any, Any, Any, Any]] = []
         on_exit(self._restore)
 
+    @property
+    def order(self) -> Order | None:
+        return self._caches.order
+
     def _restore(self) -> None:
-        self.release_values()
+        for collection, key, old, new in reversed(self._replaced):
+            with suppress(LookupError):
+                if collection[key] is new:
+                    collection[key] = old
         for cls, name in self._patched:
             if name in vars(cls):
                 delattr(cls, name)
@@ -89,13 +103,6 @@ class StandIns(Inactive):
     def release_values(self) -> None:
         """Between two calls, free the values of earlier ones."""
         self._sets.clear()
-        for attributes, name, plain in self._replaced:
-            if (
-                type(attributes.get(name)) in _STAND_IN_CLASSES.values()
-                and attributes[name] == plain
-            ):
-                attributes[name] = plain
-        self._replaced.clear()
         if len(self._copies) > MAX_COPIES:
             self._copies.clear()
 
@@ -104,10 +111,10 @@ class StandIns(Inactive):
             return self._set
         if cls is type:
             return self._class
-        if cls is GenericAlias:
-            return lambda value: _STAND_IN_CLASSES.get(value.__origin__, value)
         if cls is CACHE:
-            return self._caches.name
+            return lambda cached: _returning(constant, self._caches.bypassing(cached))
+        if cls is MethodType:
+            return self._method
         is_built_in = cls.__module__ in ("builtins", "itertools")
         if is_built_in and issubclass(cls, Iterator) and cls is not GeneratorType:
             return partial(_Items, watched)
@@ -121,10 +128,23 @@ class StandIns(Inactive):
     def _with_stand_ins(self, instance: Any) -> Any:
         """The compiled code of a library may keep a set in an object, and read it from there."""
         attributes = object.__getattribute__(instance, "__dict__")
-        for name in [name for name in attributes if type(attributes[name]) in _STAND_IN_CLASSES]:
-            self._replaced.append((attributes, name, attributes[name]))
-            attributes[name] = self._set(attributes[name])
+        self._replace_in(
+            attributes, [x for x in attributes if type(attributes[x]) in _STAND_IN_CLASSES]
+        )
         return instance
+
+    def _replace_in(self, collection: Any, keys: Iterable[Any]) -> None:
+        """A mutable collection is not copied, because the code may change it under another name."""
+        for key in keys:
+            old = collection[key]
+            if (new := self._part(old)) is not old:
+                self._replaced.append((collection, key, old, new))
+                collection[key] = new
+
+    def _method(self, method: MethodType) -> Any:
+        if type(method.__func__) is CACHE:
+            return MethodType(watched(method.__func__), method.__self__)
+        return method
 
     def _class(self, cls: type) -> type:
         self.replacers[cls]  # Its class methods may have caches.
@@ -154,7 +174,7 @@ class StandIns(Inactive):
         replace = self.replacers[cls]
         is_value = cls in self._value_classes or issubclass(cls, tuple) or cls is frozenset
         is_atom = issubclass(cls, Id | str | int | Enum)
-        if (is_value and not is_atom) or cls in (set, list) or issubclass(cls, dict):
+        if (is_value and not is_atom) or cls in _COLLECTIONS or issubclass(cls, dict):
             return (lambda value: watched(self._copied(value))) if replace else self._copied
         return None if issubclass(cls, Iterator) else replace
 
@@ -183,9 +203,19 @@ class StandIns(Inactive):
             is_kept = (cls is set or len(members) < 2) and all(map(is_, members, value))
             return value if is_kept else _STAND_IN_CLASSES[cls](members)
         if issubclass(cls, dict):
-            return self._rebuilt(value, [*value.items()], partial(_with_items, value))
-        if cls is list:
-            return self._rebuilt(value, value, list)
+            self._replace_in(value, [*value])
+            keys = [*map(self._part, value)]
+            return value if all(map(is_, keys, value)) else _with_keys(value, keys)
+        if cls in (list, deque):
+            self._replace_in(value, range(len(value)))
+            return value
+        if cls is MappingProxyType:
+            return self._rebuilt(
+                value, [*value.items()], lambda items: MappingProxyType(dict(items))
+            )
+        if cls is partial:
+            parts = [value.func, *value.args]
+            return self._rebuilt(value, parts, lambda new: partial(*new, **value.keywords))
         _, parts_of, build = value_type(cls)
         return self._rebuilt(value, [*parts_of(value)], build) if parts_of else value
 
@@ -194,12 +224,16 @@ class StandIns(Inactive):
         return value if all(map(is_, copies, parts)) else build(copies)
 
 
-def _with_items(mapping: Any, items: list[Any]) -> Any:
+def _with_keys(mapping: Any, keys: list[Any]) -> Any:
     other = copy(mapping)
     other.clear()
-    for key, value in items:
+    for key, value in zip(keys, mapping.values(), strict=True):
         other[key] = value
     return other
+
+
+def _returning(replace: Callable[[Any], Any], function: Any) -> Callable[..., Any]:
+    return wraps(function)(lambda *args, **keywords: replace(function(*args, **keywords)))
 
 
 class _Items(map):  # type: ignore[type-arg]
@@ -252,7 +286,7 @@ class _Set(set[Any], metaclass=_StandInClass):
 
     def __reduce__(self) -> tuple[Any, ...]:
         # A copy must not write to the original.
-        return set, ([*set.__iter__(self)],)
+        return type(self), ([*set.__iter__(self)],)
 
     def pop(self) -> Any:
         for member in self:
@@ -267,19 +301,21 @@ def _assign(target: set[Any], source: set[Any]) -> None:
         set.update(target, source)
 
 
-def _writing_through(method: Callable[..., Any]) -> Callable[..., Any]:
+def _closed(method: Callable[..., Any]) -> Callable[..., Any]:
+    """A method of a set that returns stand-ins, and passes each change on to the original."""
+
+    @wraps(method)
     def call(self: Any, *arguments: Any) -> Any:
         result = method(self, *arguments)
         if (original := getattr(self, "original", None)) is not None:
             _assign(original, self)
-        return result
+        return watched(result)
 
     return call
 
 
-for _name in vars(set).keys() - vars(frozenset).keys() - {"__init__", "pop"}:
-    setattr(_Set, _name, _writing_through(getattr(set, _name)))
-
 _STAND_IN_CLASSES: dict[Any, Any] = {frozenset: _FrozenSet, set: _Set}
 for _plain, _cls in _STAND_IN_CLASSES.items():
     _cls.__name__ = _plain.__name__
+    for _name in vars(_plain).keys() - {*vars(_cls), *dir(Collection)}:
+        setattr(_cls, _name, _closed(getattr(_plain, _name)))

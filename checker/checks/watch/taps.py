@@ -160,8 +160,10 @@ class Tapper(_ValueTapper):
             case ast.Expr(ast.Call(function, arguments) as call) if node not in self._attempts:
                 site = Statement(self._source, call)
                 receivers = [function.value] if isinstance(function, ast.Attribute) else []
-                for given in (*receivers, *arguments[:1]):
-                    self._send(given, site, "given")
+                for given in (*receivers, *arguments)[:1]:
+                    self._send(given, site, "left")
+                for given in arguments[:1]:
+                    self._send(given, site, "argument")
                 self._send(call, site, "discards")
 
     def _compare(self, node: ast.expr, left: ast.expr, method: str, right: ast.expr) -> None:
