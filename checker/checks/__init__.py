@@ -17,7 +17,8 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
    (`reducing/turns.py`) with an attempt on a set network (`reducing/set_attempt.py`). A checkpoint
    stores these decisions (`position.py`).
 4. `confirmation/` tests what the search has assumed: that handlers are deterministic, that the model
-   is symmetric, and that each counterexample replays.
+   is symmetric, and that each counterexample replays. `watch/` tests that no result depends on the
+   order of a set, and that no expression of the user tests nothing.
 5. `verdicts.py` gives each property a result. It holds only after a complete, confirmed search.
    A goal is searched again if it may rest on a second copy of a message (`dead_senders.py`) or on a
    crashed node (`crashed_nodes.py`).

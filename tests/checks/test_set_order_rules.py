@@ -156,6 +156,7 @@ INDEPENDENT = {
         "settings()['quorum']",
         "settings = functools.lru_cache(lambda: {'quorum': 2})\nsettings()['quorum'] = 3",
     ),
+    "namespace": ("first.__globals__['__builtins__']['set'] is set and min(x)", ""),
     "lock": ("LOCK.locked()", "import threading\nLOCK = threading.Lock()"),
     "library": ("nx.is_connected(nx.complete_graph(x))", "import networkx as nx"),
 }

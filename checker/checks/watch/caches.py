@@ -20,7 +20,7 @@ CACHE = type(cache(len))
 
 
 class Caches:
-    """It restores or empties the caches that it has changed when the enclosing undo scope ends."""
+    """Answers for the caches, until the enclosing undo scope ends."""
 
     def __init__(self) -> None:
         #: The order of the running call.

@@ -203,6 +203,8 @@ class StandIns(Inactive):
             is_kept = (cls is set or len(members) < 2) and all(map(is_, members, value))
             return value if is_kept else _STAND_IN_CLASSES[cls](members)
         if issubclass(cls, dict):
+            if "__name__" in value:
+                return value  # The whole process shares the variables of a module.
             self._replace_in(value, [*value])
             keys = [*map(self._part, value)]
             return value if all(map(is_, keys, value)) else _with_keys(value, keys)

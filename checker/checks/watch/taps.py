@@ -67,8 +67,7 @@ class _ValueTapper:
         if isinstance(getattr(node, "ctx", None), ast.Store | ast.Del):
             return node
         is_old = isinstance(node, ast.Name) and node.id not in self._tapped_names
-        # A write to a copy of `__dict__` would be lost.
-        is_old |= isinstance(node, ast.Attribute) and node.attr != "__dict__"
+        is_old |= isinstance(node, ast.Attribute)
         return self._tap(stand_ins, "constant" if is_old else "watched", node)
 
     def _enter(self, function: ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda) -> None:
