@@ -105,6 +105,7 @@ DEPENDENT = {
     "default": ("head()", "def head(pairs=({1, 2},)):\n  return next(map(tuple, pairs))"),
     # The first call fills the cache, so the second reads no order.
     "cache": ("cached() == 3 and s.id.number == 2", ""),
+    "cache of a cache": ("cached() and outer()", "outer = functools.cache(lambda: cached())"),
     "cache without a name": ("HEAD()", "HEAD = functools.partial(cached)"),
     "suspended generator": ("suspended(x)", f"{WALK}def suspended(x):\n  return head(walk(x))"),
     "cache of a property": ("self.head", ""),

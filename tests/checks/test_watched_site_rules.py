@@ -185,6 +185,7 @@ CORRECT = [
     'n.result == "failed" or n.result == Error.CORRUPT or n.result is Error.CORRUPT',
     '(n.vote or "none") == "none" or (n.vote or 0) == n.id',
     "leader_of(n) == -1",
+    '(n.role if n.leads else n.status) == "leader"',
     "n.last == Pong() or n.vote == None",
     '("vote", n.id) in [("term", 1)]',
     "list(n.log) == [] or n.votes == set() or n.log in [(), ((Role.LEADER, 2),)]",

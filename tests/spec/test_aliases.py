@@ -61,7 +61,6 @@ def handler_of(message, state=Node):
         (Reply | Vote, {Vote, Refusal}),
         (OrRefusal[Vote], {Vote, Refusal}),
     ],
-    ids=str,
 )
 def test_a_bare_upon_accepts_an_alias(annotation, messages):
     @frozen
@@ -73,7 +72,7 @@ def test_a_bare_upon_accepts_an_alias(annotation, messages):
     assert {(each.message, each.roles) for each in table} == {(m, (Node,)) for m in messages}
 
 
-@pytest.mark.parametrize("annotation", [Anything, Unknown], ids=str)
+@pytest.mark.parametrize("annotation", [Anything, Unknown])
 def test_an_alias_that_names_no_message_is_refused(annotation):
     with pytest.raises(ModelError, match="does not say which message it handles"):
         upon(handler_of(annotation))
@@ -82,7 +81,6 @@ def test_an_alias_that_names_no_message_is_refused(annotation):
 @pytest.mark.parametrize(
     ("annotation", "classes"),
     [(tuple[Again, ...], (Vote, Refusal)), (Tree, (Node,)), (PartlyKnown, ())],
-    ids=str,
 )
 def test_the_classes_of_a_result_are_read_through_an_alias(annotation, classes):
     def initial(self, id) -> annotation:
