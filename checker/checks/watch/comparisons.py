@@ -47,7 +47,7 @@ class Comparison(Site):
         super().reset(evidence)
         #: The keys of `_seen` whose values have made sense.
         self._cleared: set[str] = set()
-        self._is_in_real_code = False
+        self._callers: set[Caller] = set()
         self._missed: list[Any] = []
 
     def equals(self, right: Any) -> Any:
@@ -141,7 +141,7 @@ class Comparison(Site):
             self._seen.pop(key, None)
             self.is_open = key != _WHOLE
             return
-        self._is_in_real_code |= self._evidence.caller is Caller.REAL_CODE
+        self._callers.add(self._evidence.caller)
         pairs = self._seen.setdefault(key, {})
         # A pair of further classes is always kept, because it may clear the site.
         identity = id if len(pairs) < MAX_PAIRS else type
@@ -154,10 +154,7 @@ class Comparison(Site):
                 " with str() or bytes()"
             )
         for pairs in self._seen.values():
-            is_partial = self._is_in_real_code
-            if why := mistake(
-                pairs.values(), lambda: self._as_written, known, is_partial=is_partial
-            ):
+            if why := mistake(pairs.values(), lambda: self._as_written, known, self._callers):
                 return f"tests nothing: {why}"
         return ""
 

@@ -80,10 +80,15 @@ class KnownValues:
         """
         if text in self._code_texts or not _words(text):
             return True
-        texts = self._code_texts | self._state_texts
+        texts = self.texts
         if like and like not in self._state_texts:
             return text.lower() in map(str.lower, texts)
         return text in texts if text.isalpha() else _words(text) <= _words(" ".join(texts))
+
+    @cached_property
+    def texts(self) -> set[str]:
+        """Those of the values and of the code."""
+        return self._code_texts | self._state_texts
 
     @cached_property
     def _state_texts(self) -> set[str]:

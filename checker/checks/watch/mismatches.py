@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.checks.watch.conditions import why_uncalled
 from splitbrain.checks.watch.known_values import KnownValues, is_held
-from splitbrain.checks.watch.sites import is_literal
+from splitbrain.checks.watch.sites import Caller, is_literal
 from splitbrain.spec.values import Id
 
 #: How similar a typing error is to its word at least.
@@ -67,13 +67,12 @@ def mistake(
     pairs: Collection[tuple[Any, Any]],
     written: Callable[[], Written],
     known: KnownValues,
-    *,
-    is_partial: bool,
+    callers: Set[Caller],
 ) -> str:
     """Why some of these unequal values of one site could not have been equal, or "".
 
     Args:
-        is_partial: Other values may occur there, so only two spellings of one thing are a mistake.
+        callers: In real code, other values may occur there, so only two spellings of one value count.
     """
     compared = [[*_parts(left, right)] for left, right in pairs]
     comparable = {place for parts in compared for place, *pair in parts if _are_alike(*pair)}
@@ -82,9 +81,9 @@ def mistake(
         if not _are_alike(left, right):
             if place in comparable:
                 return ""
-            return _wrong_kind(left, right, written(), known, is_partial=is_partial)
+            return _wrong_kind(left, right, written(), known, callers)
         if isinstance(left, str) and isinstance(right, str):
-            return _wrong_text(left, right, written(), known, is_partial=is_partial)
+            return _wrong_text(left, right, written(), known, callers)
         return ""
 
     problems = set()
@@ -127,8 +126,9 @@ def are_equal(left: Any, right: Any) -> bool:
 
 
 def _wrong_kind(
-    left: Any, right: Any, written: Written, known: KnownValues, *, is_partial: bool
+    left: Any, right: Any, written: Written, known: KnownValues, callers: Set[Caller]
 ) -> str:
+    is_partial = Caller.REAL_CODE in callers
     if left is None or right is None:
         return ""
     for one, other in ((left, right), (right, left)):
@@ -230,7 +230,7 @@ def _meant(value: Any, other: Any) -> tuple[Any, Any] | None:
 
 
 def _wrong_text(
-    left: str, right: str, written: Written, known: KnownValues, *, is_partial: bool
+    left: str, right: str, written: Written, known: KnownValues, callers: Set[Caller]
 ) -> str:
     for value, text in ((left, right), (right, left)):
         if type(text) is not str or (value in written.texts and text not in written.texts):
@@ -242,21 +242,31 @@ def _wrong_text(
             meant = value, text
         if meant and meant[0] != text and not _has_both_spellings(meant, written):
             return f"the value is {str(meant[0])!r}, and not {text!r}"
-        if text in written.texts and not is_partial and _is_misspelt(text, value, known):
+        is_judged = text in written.texts and Caller.REAL_CODE not in callers
+        if is_judged and _is_misspelt(text, value, written, known, callers):
             return f"no value is {text!r}, and the code has that text nowhere else: {_CORRECT_TEXT}"
     return ""
 
 
-def _is_misspelt(text: str, value: str, known: KnownValues) -> bool:
+def _is_misspelt(
+    text: str, value: str, written: Written, known: KnownValues, callers: Set[Caller]
+) -> bool:
     if known.has_text(text, like=value) or not known.is_from_state(value):
         return False
-    if known.has_all_code:
+    if not known.has_all_code:
+        # A library may report further words, which often extend others, as "unlocked" does.
+        return text not in value and value not in text and _is_typo(text, value)
+    if Caller.TRUE_PROPERTY in callers and is_held(known.fields(written.fields), value):
         return True
-    # A library may report further words, which often extend others, as "unlocked" does.
-    if text in value or value in text or abs(len(text) - len(value)) > 1:
+    # A handler may allow for a text that only another model has.
+    return any(_is_typo(text.lower(), each.lower()) for each in known.texts)
+
+
+def _is_typo(text: str, word: str) -> bool:
+    if abs(len(text) - len(word)) > 1:
         return False
-    is_similar = SequenceMatcher(None, text, value).ratio() >= _TYPO_SIMILARITY
-    return is_similar or sorted(text) == sorted(value)
+    is_similar = SequenceMatcher(None, text, word).ratio() >= _TYPO_SIMILARITY
+    return is_similar or sorted(text) == sorted(word)
 
 
 def _normal(value: Any) -> str:

@@ -216,8 +216,8 @@ class StandIns(Inactive):
                 value, [*value.items()], lambda items: MappingProxyType(dict(items))
             )
         if cls is partial:
-            parts = [value.func, *value.args]
-            return self._rebuilt(value, parts, lambda new: partial(*new, **value.keywords))
+            parts: list[Any] = [value.func, *value.args]
+            return self._rebuilt(value, parts, lambda x: partial(x[0], *x[1:], **value.keywords))
         _, parts_of, build = value_type(cls)
         return self._rebuilt(value, [*parts_of(value)], build) if parts_of else value
 
