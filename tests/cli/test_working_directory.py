@@ -115,7 +115,7 @@ def test_a_program_whose_module_path_has_the_working_directory(repository, tmp_p
         "from splitbrain.loading.transfer import interpreter\n"
         "sys.path.insert(0, '')\n"
         "code = 'import random, ring; print(ring.Ring().initial(ring.Id(\"n\", 1)).holds)'\n"
-        "command, environment = interpreter(code, 1)\n"
+        "command, environment = interpreter(code)\n"
         "sys.exit(subprocess.call(command, env=environment))\n"
     )
     done = python("../program.py")
@@ -128,7 +128,7 @@ def test_a_working_directory_that_was_removed(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "path", [*map(os.path.abspath, sys.path)])
     monkeypatch.chdir(tmp_path)
     tmp_path.rmdir()
-    command, environment = interpreter("sys.exit(3)", None)
+    command, environment = interpreter("sys.exit(3)")
     assert subprocess.run(command, env=environment, timeout=HUNG).returncode == 3
     assert python("-m", "splitbrain", "--version").returncode == 0
 

@@ -154,7 +154,7 @@ class Served:
     def search(self, tab):
         Mouse(tab).press("Find a violation from here")
         # That check starts other processes, and has its own tests.
-        with patch("splitbrain.checks.confirmation.confirm._watch_calls"):
+        with patch("splitbrain.checks.confirmation.confirm._watch_calls", return_value=""):
             self.explorer.searches.latest.perform()
 
 

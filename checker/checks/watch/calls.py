@@ -1,5 +1,6 @@
 """Chooses the calls of a search that are watched, repeats them, and reports what they show."""
 
+import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
@@ -33,6 +34,7 @@ FEW_CALLS = 256
 FURTHER_ORDERS = 8
 #: The first repetitions of the calls take turns among this many orders.
 _FIRST_ORDERS = 6
+_FRAMES_PER_LEVEL = 3
 #: The most mistakes that one error lists.
 _LISTED_MISTAKES = 5
 
@@ -103,6 +105,9 @@ class _Watch:
             register_source(prop)
         # The copies stay alive, so collections would only traverse the heap.
         pause_garbage_collection()
+        # A copy of a deep value, and a call of a cached function, need several frames for each level.
+        on_exit(sys.setrecursionlimit, sys.getrecursionlimit())
+        sys.setrecursionlimit(_FRAMES_PER_LEVEL * sys.getrecursionlimit())
         self.evidence = Evidence()
         self.caches = Caches()
         self._modules = imported_modules(self._model, self._properties)

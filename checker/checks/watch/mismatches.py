@@ -147,6 +147,10 @@ def _wrong_kind(
     meant = _meant(left, right) or _meant(right, left)
     if _has_both_spellings(meant or (left, right), written):
         return ""
+    if is_partial and not (
+        written.has_literal or any(isinstance(x, Enum | Id) for x in (left, right))
+    ):
+        return ""
     if meant:
         is_text = any(isinstance(each, str) for each in meant)
         if not is_text and is_held(known.fields(written.fields), left, right):
