@@ -1,5 +1,7 @@
 """The Go starter of 0.7.0 still runs plans, and the findings from its plans keep their effect."""
 
+import sys
+
 import pytest
 
 from tests.compatibility.frozen import archived
@@ -22,6 +24,8 @@ def go_project(tmp_path, monkeypatch):
     require(["go", "list", "slices"], tmp_path)
     monkeypatch.setenv("GOCACHE", run(["go", "env", "GOCACHE"], tmp_path).stdout.strip())
     monkeypatch.chdir(tmp_path)
+    # `store.py` imports this name, which the starters of other tests have too.
+    monkeypatch.delitem(sys.modules, "adapter", raising=False)
 
 
 def test_an_accepted_finding_stays_accepted_in_plans(command, monkeypatch):
