@@ -84,3 +84,13 @@ def test_only_the_command_itself_starts_again(starts, monkeypatch, name, value):
     monkeypatch.setattr(sys, name, value)
     hash_seed.restart_with_fixed_seed()
     assert not starts
+
+
+def test_windows_runs_the_command_as_a_child(starts, monkeypatch):
+    code = "import sys; sys.exit(7 + sys.flags.hash_randomization)"
+    monkeypatch.setattr(sys, "orig_argv", ["python", "-c", code, "check", "raft"])
+    monkeypatch.setattr("signal.signal", lambda *_: None)
+    with monkeypatch.context() as windows, pytest.raises(SystemExit) as exited:
+        windows.setattr(sys, "platform", "win32")
+        hash_seed.restart_with_fixed_seed()
+    assert (exited.value.code, starts) == (7, [])
