@@ -36,7 +36,7 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     reduction was requested for an asymmetric model.
     """
     begun = monotonic() if begun is None else begun
-    plan.subject.check_declarations(plan.properties)
+    plan.subject.check_declarations()
     search = partial(_run_searches, progress=progress, begun=begun)
 
     def search_all_copies(plan: Plan) -> Report:

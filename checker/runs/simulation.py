@@ -105,7 +105,7 @@ class Simulation:
         else:
             environment = change_environment(environment, world)
         self._open(Plan(model_of(type(model)), model, environment, _selected(model, properties)))
-        self.plan.subject.check_declarations(self.plan.properties)
+        self.plan.subject.check_declarations()
         if not 0 <= start < len(self._starts):
             raise UsageError(f"start: {start} is not in the range 0 to {len(self._starts) - 1}")
         self._position = self._starts[start]

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.host.undo import restoring
+from splitbrain.host.undo import on_exit, restoring
 from splitbrain.search.chance import noticed
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import divergence
@@ -71,6 +71,7 @@ class Copies:
         return lambda value: build(self.each(parts(value))) if parts else value
 
 
+@restoring
 def ask_again(system: System, monitor: Monitor) -> None:
     """Repeat the search's calls to the model, in reverse order.
 
@@ -84,9 +85,8 @@ def ask_again(system: System, monitor: Monitor) -> None:
         for copy, watched, args in _share(list(words)):
             word = words[args] is True
             _compare(ask, args, word, copies if copy else None, where, watched)
-    calls = system.model_cache.all_calls()
-    known = [len(call.results) for call in calls]
-    for call in reversed(calls):
+    forget_later_calls(system)
+    for call in reversed(system.model_cache.all_calls()):
         ask = partial(_effects, system, call)
         found = [*call.results.values(), *call.sampled]
         values = len(found[0][-1]) if found and call.is_start else 0
@@ -95,10 +95,20 @@ def ask_again(system: System, monitor: Monitor) -> None:
             where = partial(place_of, system, call, args)
             word = behaviour(system, word)
             _compare(ask, args, word, copies if copy else None, where, watched)
-    for call, count in zip(calls, known, strict=True):
-        # A handler calls its guard, whose results for copies are memoised too.
-        while len(call.results) > count:
-            call.results.popitem()
+
+
+def forget_later_calls(system: System) -> None:
+    """When the enclosing undo scope ends, discard the calls that were memoised from now on.
+
+    A repeated handler calls its guard, whose results for copies are memoised too.
+    """
+    for call in system.model_cache.all_calls():
+        on_exit(_truncate, call.results, len(call.results))
+
+
+def _truncate(results: dict[Any, Any], count: int) -> None:
+    while len(results) > count:
+        results.popitem()
 
 
 def _share(calls: Sequence[Any], least: int = COPIED_CALLS) -> Iterator[tuple[bool, bool, Any]]:

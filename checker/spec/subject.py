@@ -106,7 +106,7 @@ class Subject:
         """The form in which a property is checked under a `Budget` of faults."""
         return prop
 
-    def check_declarations(self, properties: Sequence[Property]) -> None:
+    def check_declarations(self) -> None:
         """Raise ModelError for a mistake that stops a new check, but not the replay of a trace."""
         advice = self.model.search_advice
         if not ismethod(advice) or signature_of(advice).parameters:

@@ -16,7 +16,7 @@ from splitbrain.checks.watch.stand_ins import INACTIVE, STAND_INS, StandIns, con
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import on_exit, pause_garbage_collection, restoring, set_attribute
 from splitbrain.loading.expressions import register_source
-from splitbrain.search.determinism import behaviour, holds, place_of
+from splitbrain.search.determinism import behaviour, forget_later_calls, holds, place_of
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.verified import has_users_code
 from splitbrain.search.sources import imported_modules
@@ -70,7 +70,8 @@ def watch_calls(
     doubt = ""
     for record in records:
         repeater = _Repeater(record, watch, varies_sets=True)
-        for calls in chain(_property_calls(record, most), _model_calls(record.system, most)):
+        of_properties = (_property_calls(*each, most) for each in _property_results(record))
+        for calls in chain(of_properties, _model_calls(record.system, most)):
             doubt = repeater.repeat(calls) or doubt
     doubt = watch.rewriting.escape or doubt
     if judges_sites:
@@ -89,8 +90,9 @@ def watch_violated(record: Record) -> None:
     if any(prop.name in names and not prop.is_shipped for prop in record.properties):
         watch = _Watch([record])
         repeater = _Repeater(record, watch, varies_sets=False)
-        for calls in _property_calls(record, FEW_CALLS):
-            repeater.repeat([call for call in calls if getattr(call.function, "name", "") in names])
+        for prop, values in _property_results(record):
+            if prop.name in names:
+                repeater.repeat(_property_calls(prop, values, FEW_CALLS))
         watch.raise_mistakes()
 
 
@@ -130,23 +132,26 @@ class _Watch:
             raise ModelError("\n".join(mistakes[:_LISTED_MISTAKES]))
 
 
-def _property_calls(record: Record, most: int) -> Iterator[list[_Call]]:
-    """An even sample for each property and bound, and further calls until each view has occurred."""
+def _property_results(record: Record) -> list[tuple[Property, Any]]:
+    """Each property and bound, with its values by their arguments."""
     results: dict[Property, Any] = {**record.system.bound_results, **record.monitor.values}
-    for prop, values in results.items():
-        # The bound on the spread of epochs is not one of the model's functions.
-        if prop.function.__module__ == System.__module__:
-            continue
-        stride = len(values) // (most + 1) + 1
-        calls = []
-        views = set[int]()
-        for index, (arguments, value) in enumerate(values.items()):
-            known = len(views)
-            if stride > 1 and most == ALL_CALLS and prop.views and not prop.blind:
-                views.update(map(id, arguments[prop.views - 1]))
-            if index % stride == 0 or len(views) > known:
-                calls.append(_Call(prop, arguments, value is True))
-        yield calls
+    # The bound on the spread of epochs is not one of the model's functions.
+    return [each for each in results.items() if each[0].function.__module__ != System.__module__]
+
+
+def _property_calls(prop: Property, values: Any, most: int) -> list[_Call]:
+    """An even sample. That of `ALL_CALLS` gets further calls until each view has occurred."""
+    stride = len(values) // (most + 1) + 1
+    covers_views = stride > 1 and most == ALL_CALLS and prop.views and not prop.blind
+    calls = []
+    views = set[int]()
+    for index, (arguments, value) in enumerate(values.items()):
+        known = len(views)
+        if covers_views:
+            views.update(map(id, arguments[prop.views - 1]))
+        if index % stride == 0 or len(views) > known:
+            calls.append(_Call(prop, arguments, value is True))
+    return calls
 
 
 def _model_calls(system: System, most: int) -> Iterator[list[_Call]]:
@@ -175,9 +180,7 @@ class _Repeater:
         self._active = self._stand_ins if varies_sets else INACTIVE
         # These calls are not the search's, so they are no test of the fields that it has merged.
         set_attribute(self._system.merged_views, "is_testing", False)
-        for function in self._system.model_cache.all_calls():
-            # A handler calls its guard, whose results for copies are memoised too.
-            on_exit(_truncate, function.results, len(function.results))
+        forget_later_calls(self._system)
 
     def repeat(self, calls: Sequence[_Call]) -> str:
         """Repeat each call of one function, and those that read an order in further orders.
@@ -286,8 +289,3 @@ def _by_further_order(groups: Iterable[list[tuple[_Call, Order]]]) -> dict[int, 
 def _spread[T](items: list[T]) -> list[T]:
     """The items in an order in which each beginning is an even sample."""
     return [items[at] for at in sorted(range(len(items)), key=lambda at: f"{at:020b}"[::-1])]
-
-
-def _truncate(results: dict[Any, Any], count: int) -> None:
-    while len(results) > count:
-        results.popitem()

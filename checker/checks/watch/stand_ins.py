@@ -19,6 +19,7 @@ from typing import Any
 from splitbrain.checks.watch.caches import CACHE, Caches, cached_properties
 from splitbrain.checks.watch.orders import Order
 from splitbrain.host.undo import on_exit
+from splitbrain.search.memo import Memo
 from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.ownership import BY_LOCATION, Owner
 from splitbrain.spec.values import Id, value_type
@@ -28,18 +29,8 @@ MAX_COPIES = 200_000
 #: Built-in code reads their parts.
 _COLLECTIONS = (set, list, deque, MappingProxyType, partial)
 
+#: What replaces the instances of a class. None leaves them as they are.
 type Replacer = Callable[[Any], Any] | None
-
-
-class _Replacers(dict[type, Replacer]):
-    """What replaces the instances of each class. None leaves them as they are."""
-
-    def __init__(self, find: Callable[[type], Replacer]) -> None:
-        self._find = find
-
-    def __missing__(self, cls: type) -> Replacer:
-        replacer = self[cls] = self._find(cls)
-        return replacer
 
 
 class Inactive:
@@ -47,7 +38,7 @@ class Inactive:
 
     def __init__(self) -> None:
         #: For `watched` and for `constant`.
-        self.replacers = _Replacers(lambda cls: None)
+        self.replacers = Memo[type, Replacer](lambda cls: None)
         self.copiers = self.replacers
 
     @property
@@ -75,8 +66,8 @@ class StandIns(Inactive):
     """Makes the stand-ins, until the enclosing undo scope ends."""
 
     def __init__(self, value_classes: Collection[type], caches: Caches) -> None:
-        self.replacers = _Replacers(self._replacer)
-        self.copiers = _Replacers(self._copier)
+        self.replacers = Memo[type, Replacer](self._replacer)
+        self.copiers = Memo[type, Replacer](self._copier)
         self._value_classes = {*value_classes, FrozenDict}
         #: By `id()`: a value, which keeps that id in use, and its copy.
         self._copies: dict[int, tuple[Any, Any]] = {}

@@ -55,7 +55,7 @@ class _ValueTapper:
         return ast.Call(self._member(owner, method, node), [node], **_span(node))
 
     def visit(self, node: Any) -> Any:
-        if isinstance(node, ast.pattern | ast.TypeAlias):
+        if isinstance(node, ast.TypeAlias):
             return node
         outer = self._tapped_names, self._variables
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda):
