@@ -125,11 +125,11 @@ class CheckReport:
         self._raise_violation()
         self._warn_of_doubts()
         if self.verdict is not Verdict.HOLDS:
-            from splitbrain.checks.diagnosis.undecided import ways_to_decide
+            from splitbrain.runs.explanations.undecided import open_goal_lines
 
             failed = [r for r in self.report.results if r.verdict is not Verdict.HOLDS]
             lines = [f"{r.property.name} is {r.verdict}: {r.reason}" for r in failed]
-            lines += ways_to_decide(self.report)
+            lines += open_goal_lines(self.report)
             raise AssertionError(
                 "\n".join(lines) or f"{self.verdict}: {self.report.exploration.stopped or NO_STEP}"
             )

@@ -49,7 +49,7 @@ OMITTED = {
     "Environment": {
         "heals_at_rest",
         "has_abrupt_crashes",
-        "repeats_after_restarts",
+        "has_last_copies",
         "has_lossy_outages",
         "has_one_way_cuts",
         "looks_at_senders",

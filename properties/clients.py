@@ -25,7 +25,10 @@ def of_clients(fold: Fold) -> Fold:
 
 
 def is_client_step(before: Any, after: Any) -> bool:
-    """Whether a client has taken a step. Raises ModelError if it is one on only one side of it."""
+    """Whether a client has taken a step.
+
+    Raises ModelError if it is one on only one side of the step, or has an answer outside a tuple.
+    """
     if before is not None and is_client(before) != is_client(after):
         client, other = (before, after) if is_client(before) else (after, before)
         raise ModelError(
@@ -33,5 +36,10 @@ def is_client_step(before: Any, after: Any) -> bool:
             f" {other.__class__.__name__} in others, so linearizability could miss its calls and"
             " answers: return an OperationView in every state of a client, with operation=None before"
             " its first call"
+        )
+    if is_client(after) and not (type(after.answer) is tuple and len(after.answer) < 2):
+        raise ModelError(
+            f"the view of {after.id} has answer={after.answer!r}: put a response into a tuple of one"
+            f" element, as in answer=({after.answer!r},), and write answer=() while there is none"
         )
     return is_client(after)

@@ -7,10 +7,10 @@ from time import monotonic
 import attrs
 
 from splitbrain.checks.crashed_nodes import without_crashed_nodes
-from splitbrain.checks.dead_senders import (
-    settle_dead_senders,
-)
 from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.last_copies import (
+    with_last_copies,
+)
 from splitbrain.checks.long_search import discard_interim_checkpoint
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
@@ -40,7 +40,7 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     search = partial(_run_searches, progress=progress, begun=begun)
 
     def search_all_copies(plan: Plan) -> Report:
-        return settle_dead_senders(plan, search(plan), search)
+        return with_last_copies(plan, search(plan), search)
 
     try:
         report = without_crashed_nodes(plan, search_all_copies(plan), search_all_copies)

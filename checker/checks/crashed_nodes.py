@@ -1,85 +1,148 @@
-"""Withdraws "holds" from a goal that only a crashed node meets; see
-`semantics/property_forms/running_nodes.py`.
+"""Withdraws "holds" from a property that may be true only because of what a crashed node shows.
 
-The second search has the stricter form of each goal. The first has the goal as it is written, so a
-violation never rests on that form.
+A crash resets the volatile fields of a node. That erases a wrong decision, looks like the end of a
+job, and returns an initial leader to its office. A property or history may depend on this only if it
+notices crashes (`semantics/property_forms/outage_reads.py`). Any other is searched again:
+
+- If a reset changes what it reads, a crashed node keeps its last values until it restarts.
+- A goal must also be met by the running nodes (`semantics/property_forms/running_nodes.py`).
+
+The first search has the properties as they are written, so a violation never rests on these forms.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import attrs
 
+from splitbrain.checks.execution.task import Task
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
-from splitbrain.semantics.calls.process_views import marked_down
-from splitbrain.semantics.property_forms.running_nodes import (
-    by_running_nodes,
-    has_fields,
-    hides_crash,
+from splitbrain.semantics.calls.process_views import hides_crash, marked_down
+from splitbrain.semantics.property_forms.outage_reads import (
+    notices_crashes,
+    sample_views,
+    sees_a_reset,
+    unaware_parts,
 )
+from splitbrain.semantics.property_forms.running_nodes import by_running_nodes, has_fields
 from splitbrain.spec.claims.majority import asks_for_progress
+from splitbrain.spec.properties import Fold, Property
+
+
+def examine_resets(task: Task) -> None:
+    """After a complete search, record what its crashes have changed for each property."""
+    system = task.system
+    if not system.environment.budget.allows("crashes", "stops"):
+        return
+    views = sample_views(system.model_cache)
+    for prop in task.properties:
+        parts = [part for part in unaware_parts(prop, views) if sees_a_reset(system, part)]
+        task.tally.reset_readers[prop.name] = parts
 
 
 def without_crashed_nodes(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
-    """The report, in which a goal holds only if the running nodes meet it."""
-    budget = plan.environment.budget
-    goals = [each.property for each in report.results if _may_need_crashed_node(each)]
-    if not (goals and (budget.has_crashes or budget.rollouts)):
+    """The report, in which a property holds only if it does not depend on a crashed node unawares."""
+    passed = [each.property for each in report.results if _may_rest_on_a_crash(each)]
+    if not (passed and plan.environment.budget.allows("crashes", "stops")):
         return report
-    views = _views_that_hide_crashes(report)
-    if not views:
-        return report
-    forms = tuple(by_running_nodes(prop, plan.protocol) for prop in goals)
+    views = sample_views(report.system.model_cache)
+    forms = []
+    for prop in passed:
+        readers = report.tally.reset_readers.get(prop.name, unaware_parts(prop, views))
+        histories = [part.name for part in readers if isinstance(part, Fold)]
+        if histories and asks_for_progress(prop):
+            # The second search would only move that change to the restart.
+            reason = f"a crash changes its history {histories[0]} by resetting a node"
+            fix = _fix(views, "let the history return its value unchanged unless `after.up`")
+            report = _withdrawn(report, [prop], f"{reason}: {fix}", is_doubtful=True)
+        elif _is_open_to_crashed_nodes(prop, views):
+            form = by_running_nodes(prop, plan.protocol)
+            forms.append(attrs.evolve(form, sees_last_values=bool(readers)))
+        elif readers:
+            forms.append(attrs.evolve(prop, sees_last_values=True, implied_by=None, origin=prop))
+    for sees_last_values in (False, True):
+        group = tuple(form for form in forms if form.sees_last_values == sees_last_values)
+        if group and report.exploration.interrupted:
+            origins = [form.origin for form in group if form.origin]
+            report = _withdrawn(report, origins, str(report.exploration.stopped), is_doubtful=False)
+        elif group:
+            report = _confirmed(report, search(_second_plan(plan, report, group)), group, views)
+    return report
+
+
+def _may_rest_on_a_crash(result: Result) -> bool:
+    if result.verdict is not Verdict.HOLDS:
+        return False
+    if result.property.kind == "reachable":
+        return any(state.world.down for _, state in result.run or ())
+    return True
+
+
+def _is_open_to_crashed_nodes(prop: Property, views: Sequence[Any]) -> bool:
+    """Whether it is a goal that a crashed node could meet for the cluster."""
+    declared = prop.declared
+    # A crashed node cannot meet the goal of another node.
+    is_goal = prop.kind == "reachable" or (asks_for_progress(prop) and declared.over != "process")
+    if declared.blind or not is_goal:
+        return False
+    return bool(_hiding(views)) or not notices_crashes(prop, views)
+
+
+def _second_plan(plan: Plan, report: Report, forms: tuple[Property, ...]) -> Plan:
+    limits = plan.request.limits
+    if report.exploration.complete:
+        # The user has chosen these for the states that the report counts, which were finite.
+        limits = attrs.evolve(limits, states=None, depth=None)
     # The checkpoint and the cached tables belong to the first search.
-    options = {"until": "decided", "checkpoints": None, "cache": False}
-    again = search(attrs.evolve(plan, properties=forms).searched(**options))
+    options = {"until": "decided", "checkpoints": None, "cache": False, "limits": limits}
+    return attrs.evolve(plan, properties=forms).searched(**options)
+
+
+def _confirmed(
+    report: Report, again: Report, forms: Sequence[Property], views: Sequence[Any]
+) -> Report:
+    """The report, in which the origins of these forms hold only if the second search confirms them."""
     report.tally.add(again.tally)
-    reason = _reason(views[0])
-    exploration = report.exploration
+    report = attrs.evolve(report, seconds=report.seconds + again.seconds)
     stopped = again.exploration.stopped
     if again.exploration.interrupted:
-        exploration = attrs.evolve(exploration, stopped=stopped)
+        report = attrs.evolve(report, exploration=attrs.evolve(report.exploration, stopped=stopped))
     is_decided = stopped is None or stopped.kind == "decided"
-    if not is_decided:
-        reason = f"a crashed node may be what meets it, and the search for that ended ({stopped})"
-    confirmed = {each.property.origin for each in again.results if each.verdict is Verdict.HOLDS}
+    reason = f"it may depend on a crashed node, and the search for that ended ({stopped})"
+    if is_decided:
+        fix = _fix(views, "test `up` wherever a node must be running")
+        reason = (
+            f"it may be true only because of what a crashed node shows: {fix}. If a value must still"
+            " count after a crash, as a decision must, record it in a history instead"
+        )
+    holding = {each.property for each in again.results if each.verdict is Verdict.HOLDS}
+    doubted = [form.origin for form in forms if form.origin and form not in holding]
+    return _withdrawn(report, doubted, reason, is_doubtful=is_decided)
+
+
+def _withdrawn(
+    report: Report, properties: Sequence[Property], reason: str, *, is_doubtful: bool
+) -> Report:
     results = tuple(
-        Result(each.property, Verdict.UNDETERMINED, reason, None, is_doubtful=is_decided)
-        if each.property in goals and each.property not in confirmed
+        Result(each.property, Verdict.UNDETERMINED, reason, None, is_doubtful=is_doubtful)
+        if each.property in properties
         else each
         for each in report.results
     )
-    seconds = report.seconds + again.seconds
-    return attrs.evolve(report, results=results, exploration=exploration, seconds=seconds)
+    return attrs.evolve(report, results=results)
 
 
-def _may_need_crashed_node(result: Result) -> bool:
-    prop = result.property
-    if result.verdict is not Verdict.HOLDS or prop.declared.blind:
-        return False
-    if prop.kind == "reachable":
-        return bool(result.run and result.run[-1][1].world.down)
-    # A crashed node cannot meet the goal of another node.
-    return asks_for_progress(prop) and prop.declared.over != "process"
+def _hiding(views: Sequence[Any]) -> list[Any]:
+    return [view for view in views if hides_crash(marked_down(view))]
 
 
-def _views_that_hide_crashes(report: Report) -> list[Any]:
-    model = report.system.model_cache
-    seen = model.views_by_process()
-    # A search with stored tables may have computed no view.
-    views = [model.view(local) for local in model.beginnings.locals()]
-    views += [view for id in model.ids for view in seen.get(id, ())]
-    by_class = {type(view): view for view in views}
-    return [view for view in by_class.values() if hides_crash(marked_down(view))]
-
-
-def _reason(view: Any) -> str:
-    fix = "let `view` return a record with the field `up: bool = True`"
-    if has_fields(view):
-        fix = f"add the field `up: bool = True` to {type(view).__name__}"
-    return (
-        "it may be true only because of a crashed node, whose view cannot show that it is down:"
-        f" {fix}, and test `up` wherever a node must be running"
-    )
+def _fix(views: Sequence[Any], use: str) -> str:
+    """How to give the views a field `up` if they lack it, and then its use."""
+    hiding = _hiding(views)
+    if not hiding:
+        return use
+    if has_fields(hiding[0]):
+        return f"add the field `up: bool = True` to {type(hiding[0]).__name__}, and {use}"
+    return f"let `view` return a record with the field `up: bool = True`, and {use}"

@@ -7,14 +7,15 @@ import attrs
 
 from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
-from splitbrain.checks.dead_senders import (
-    examine_second_copies,
-)
+from splitbrain.checks.crashed_nodes import examine_resets
 from splitbrain.checks.execution.engines import SearchResult
 from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.execution.task import Task
 from splitbrain.checks.field_watch import record_unchanged_fields
 from splitbrain.checks.hunt_runner.unevaluated import unevaluated
+from splitbrain.checks.last_copies import (
+    examine_second_copies,
+)
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, kind_of
 from splitbrain.checks.reducing.field_inference import FieldInference, review_guess
@@ -93,6 +94,7 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
         confirmed = confirm(plan, task, found)
         if confirmed.exploration.complete:
             run_until_stopped(partial(examine_second_copies, task))
+            run_until_stopped(partial(examine_resets, task))
         notes = (*confirm_subject(system, found, confirmed), *_fault_notes(system))
     notes += (*plan.notes, *found.exploration.notes, *system.merged_views.notes())
     if not kind.is_exhaustive and not (found.exploration.failure or found.monitor.violated):

@@ -86,6 +86,11 @@ class Plan:
         """The capabilities of the model."""
         return subject_of(self.protocol)
 
+    @property
+    def step_kinds(self) -> set[str]:
+        """The kinds of the model's handlers."""
+        return {handler.kind for handler in self.subject.handlers()}
+
     def for_single_runs(self) -> Plan:
         """The plan for walks and replay, unless a property must recognise a repeated state."""
         if any(prop.kind == "at_rest" for prop in self.properties):
@@ -152,7 +157,7 @@ class Plan:
             budget.has_outages or budget.allows("pauses")
         ):
             return False
-        return any(handler.kind == "suspect" for handler in self.subject.handlers())
+        return "suspect" in self.step_kinds
 
     def _observed(self) -> Observes:
         observed = observed_by((*self.properties, *constraints_of(self.protocol)))
@@ -201,13 +206,12 @@ class Plan:
         if self.environment.has_abrupt_crashes:
             # Only declared links resend what such a crash has lost.
             is_default = environment["links"] == own.links == "auto"
-        needs_links = (
-            environment["crash_mode"] == "fading" and self.environment.repeats_after_restarts
-        )
-        if (is_default and not needs_links) or not self.environment.budget.has_outages:
+        if is_default or not self.environment.budget.has_outages:
             del environment["links"]
         is_clean = {environment["crash_mode"], own.crash_mode} <= {"auto", "clean"}
-        if is_clean or not (self.environment.budget.has_crashes or needs_links):
+        if is_clean or not (
+            self.environment.budget.has_crashes or self.environment.has_last_copies
+        ):
             del environment["crash_mode"]
         return {"nodes": self.protocol.nodes, **environment, **budget}
 

@@ -7,10 +7,10 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.checks.dead_senders import (
+from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.last_copies import (
     prepare_second_copies,
 )
-from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.long_search import (
     has_next_checkpoint,
     with_next_checkpoint,

@@ -6,7 +6,9 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.event_names import handler_label
 from splitbrain.semantics.storage import FLUSH
 from splitbrain.semantics.system import System
-from splitbrain.spec.properties import Property
+from splitbrain.semantics.world import World
+from splitbrain.spec.properties import Property, Situation
+from splitbrain.traces.faults import FAULTS
 
 NO_STEP = "no handler of the model ever took a step"
 MET_AT_START = (
@@ -54,3 +56,28 @@ def is_met_at_start(system: System, monitor: Monitor, prop: Property) -> bool:
     if prop.kind != "eventually":
         return False
     return all(monitor.value(prop, state) is True for state in system.initial_states())
+
+
+def why_exempt(system: System, exploration: Exploration, prop: Property) -> str:
+    """Why a property is required in no run with some fault of the scope, or ""."""
+    if not (prop.excuse or prop.healed):
+        return ""
+    environment = system.environment
+    coverage = exploration.counts.coverage
+
+    def is_exempt(world: Situation) -> bool:
+        return bool((prop.healed and world.cut) or (prop.excuse and prop.excuse.may_apply(world)))
+
+    start = World(environment.budget)
+    stays_cut = coverage.get("cut") and not coverage.get("heal")
+    if stays_cut and all(is_exempt(Situation(cut=pairs)) for pairs in system.cuts(start)):
+        return f"it applies after a partition heals, and none does with --heal {environment.heal}"
+    if environment.budget.restarts and coverage.get("restart"):
+        return ""
+    for fault in (each for each in FAULTS if each.effect == "crashes" and coverage.get(each.step)):
+        # A node whose disk has failed counts as down.
+        ids = [id for id, _ in start.allowed_faults(fault.budget, system.model_cache.ids)]
+        if all(is_exempt(Situation(down=frozenset([id]))) for id in ids):
+            fix = "no node restarts" if environment.budget.restarts else "add --restarts 1"
+            return f"every run with {fault.words} is exempt from it until a node restarts: {fix}"
+    return ""

@@ -10,6 +10,7 @@ from splitbrain.checks.vacuity import (
     NO_STEP,
     is_idle,
     is_met_at_start,
+    why_exempt,
     why_infallible,
 )
 from splitbrain.search.api import Exploration
@@ -33,7 +34,7 @@ _LOST_REPLIES = (
 )
 ENDLESS_REPORTS = (
     "a link loses messages only after its ends have reacted to Suspect, but that handler changes the"
-    " state at every report: return () for a peer that is already suspected"
+    " state at every report: if the algorithm ignores a repeated report, return () for it"
 )
 NEVER_SETTLES = "it stays false in a run that never settles"
 
@@ -59,9 +60,6 @@ def results_of(
     if confirmed.doubt:
         results = [_with_omitted_steps(result, confirmed.doubt) for result in results]
     results = [_if_judged(result, exploration, monitor) for result in results]
-    coverage = exploration.counts.coverage
-    if system.environment.heal != "any" and coverage.get("cut") and not coverage.get("heal"):
-        results = [_without_healing(result, system.environment.heal) for result in results]
     results = [_without_evidence(plan, system, monitor, exploration, result) for result in results]
     if exploration.failure is not None:
         message = exploration.failure.message
@@ -95,7 +93,7 @@ def _if_judged(result: Result, exploration: Exploration, monitor: Monitor) -> Re
 def _without_evidence(
     plan: Plan, system: System, monitor: Monitor, exploration: Exploration, result: Result
 ) -> Result:
-    """Withdraw "holds" if the model has not run, the property cannot fail, or a fact is missing."""
+    """Withdraw "holds" if the model has not run, if nothing could fail, or if a fact is missing."""
     if result.verdict is not Verdict.HOLDS:
         return result
     if is_idle(plan, system, exploration):
@@ -103,6 +101,8 @@ def _without_evidence(
     if not plan.request.may_be_idle and is_met_at_start(system, monitor, result.property):
         return Result(result.property, Verdict.VACUOUS, MET_AT_START, None)
     if reason := why_infallible(system, result.property):
+        return Result(result.property, Verdict.VACUOUS, reason, None)
+    if reason := why_exempt(system, exploration, result.property):
         return Result(result.property, Verdict.VACUOUS, reason, None)
     if reason := system.subject.open_question(result.property):
         return Result(result.property, Verdict.UNDETERMINED, reason, None)
@@ -114,14 +114,6 @@ def _with_omitted_steps(result: Result, reason: str) -> Result:
     if result.verdict is not Verdict.HOLDS or result.property.kind == "reachable":
         return result
     return Result(result.property, Verdict.UNDETERMINED, reason, None)
-
-
-def _without_healing(result: Result, heal: str) -> Result:
-    """Withdraw "holds" from a property about healed networks, because no partition has healed."""
-    if result.verdict is not Verdict.HOLDS or not result.property.healed:
-        return result
-    reason = f"it applies after a partition heals, and none does with --heal {heal}"
-    return Result(result.property, Verdict.VACUOUS, reason, None)
 
 
 def _result(prop: Property, confirmed: Confirmed, monitor: Monitor) -> Result:

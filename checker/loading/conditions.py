@@ -1,4 +1,4 @@
-"""Writes the `when=` and `limit=` of advice, as code that can be pasted into a decorator."""
+"""Writes the `limit=` of advice, as code that can be pasted into a decorator."""
 
 import ast
 from collections.abc import Callable, Iterable

@@ -5,7 +5,7 @@ from string import digits
 
 import attrs
 
-from splitbrain.semantics.environment import Budget, Environment
+from splitbrain.semantics.environment import Environment
 from splitbrain.spec.protocol import Handler, Protocol, handlers
 from splitbrain.spec.subject import subject_of
 from splitbrain.traces.faults import FAULTS
@@ -15,7 +15,7 @@ def without_effect(environment: Environment, handlers: Collection[Handler]) -> d
     """Map each option without an effect to the reason. Budgets of 0 are not reported."""
     kinds: set[str] = {handler.kind for handler in handlers}
     reasons = dict(_for_crashes(environment, kinds))
-    reasons.update(_for_absent_faults(environment.budget))
+    reasons.update(_for_absent_faults(environment))
     # If an option has two reasons, the missing handler is reported.
     reasons.update(_for_absent_handlers(environment, kinds))
     return reasons
@@ -45,15 +45,16 @@ def _for_crashes(environment: Environment, kinds: set[str]) -> Iterator[tuple[st
         yield "damaged_disks", "the model has no handler of DiskDamaged to define the damage"
 
 
-def _for_absent_faults(budget: Budget) -> Iterator[tuple[str, str]]:
+def _for_absent_faults(environment: Environment) -> Iterator[tuple[str, str]]:
     """The options that describe a fault whose budget is 0."""
+    budget = environment.budget
     if not budget.partitions:
         yield "cuts", "these are shapes of partitions, and partitions is 0"
     if not budget.cuts_links:
         yield "heal", "it applies only to partitions, and partitions is 0"
     if not budget.has_outages:
         yield "links", "it applies only to crashes and partitions, and both are 0"
-    if not budget.has_crashes:
+    if not (budget.has_crashes or environment.has_last_copies):
         yield "crash_mode", "it applies only to crashes, and crashes is 0"
     if not budget.rollouts:
         yield "gate", "it applies only to rollouts, and rollouts is 0"

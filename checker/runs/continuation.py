@@ -75,6 +75,7 @@ class _ContinuedPlan(Plan):
         system.prefix = self.prefix
         # The run is retraced before any reduction is turned on.
         next(system.initial_states())
+        system.model_cache.delays_resets = any(prop.sees_last_values for prop in self.properties)
         return system
 
     def for_single_runs(self) -> Plan:

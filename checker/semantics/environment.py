@@ -240,9 +240,9 @@ class Environment(_Fixed):
             `"abrupt"` one, its messages may be lost, and so may those to it, even before anyone
             suspects it. If the links are declared `"reliable"`, only a node that never returns
             loses what it has sent. `"auto"` is clean in a plain check, and abrupt in a deep check.
-            `"fading"` is clean, but a set network repeats a dead node's message only finitely
-            often. Unless the links are lossy, it also need not repeat a message after its receiver
-            has restarted. A check of progress changes to it by itself if that matters.
+            `"fading"` is clean, but a set network need not repeat a message that has arrived, and
+            repeats that of a dead node only finitely often. A check of a goal changes to it by
+            itself if that matters.
 
     Example:
         ```python
@@ -282,12 +282,9 @@ class Environment(_Fixed):
         return self.crash_mode == "abrupt" and self.budget.has_crashes
 
     @property
-    def repeats_after_restarts(self) -> bool:
-        """Whether a set network can give a restarted node a message that it has already had, although
-        the links are not lossy. No transport does that."""
-        budget = self.budget
-        has_restarts = bool(budget.rollouts or (budget.has_crashes and budget.restarts))
-        return self.network == "set" and self.links != "lossy" and has_restarts
+    def has_last_copies(self) -> bool:
+        """Whether a set network may stop repeating a message that has arrived."""
+        return self.network == "set" and self.crash_mode == "fading"
 
     @property
     def has_lossy_outages(self) -> bool:

@@ -20,9 +20,8 @@ In a FIFO or set network, a crashed sender loses all that is left in a channel a
 runs in which one message of the channel is lost and another arrives later, as after the restart. A
 set network would otherwise have a state for each subset of all that the node has ever sent.
 
-**A fading crash** loses nothing. In a set network, any delivery from a node that stays down may be that
-of the last copy. Unless the links are lossy, so may any delivery to a node that can still crash and
-restart, because no transport resends a message that has arrived.
+**A fading crash** loses nothing. With it, any delivery in a set network may be that of the last copy,
+even if the receiver ignores the message, because no transport resends a message that has arrived.
 """
 
 from collections.abc import Collection, Iterable
@@ -132,11 +131,9 @@ class Outages:
         has_only_crashes = self.crashes_lose and not budget.has_passing_outages
         #: Whether some loss waits for the failure detector.
         self.are_noticed = self._links_lose and self._has_detector and not has_only_crashes
-        has_copies = budget.has_crashes or environment.repeats_after_restarts
-        is_fading = environment.crash_mode == "fading" and has_copies
         hides_delays = Reductions(environment, observed).hides_delays
         #: Whether a delivery can take a message out of a set network.
-        self.have_last_copies = is_fading and environment.network == "set" and not hides_delays
+        self.have_last_copies = environment.has_last_copies and not hides_delays
         #: Whether any step of this module exists.
         self.remove_messages = self.lose_messages or self.have_last_copies
         #: Many states share one fault state.
@@ -169,15 +166,9 @@ class Outages:
             return ChannelLoss(world, empties=is_connection, reports=tuple(reports))
         return None
 
-    def after_last_copy(self, world: World, src: Id, dst: Id) -> World | None:
-        """The fault state after a last copy has arrived on this channel; None if none can."""
-        is_open = world.steps(dst) and (src, dst) not in world.blocked
-        if not (self.have_last_copies and is_open):
-            return None
-        if src in world.crashed():
-            return world.without_restart_of(src)
-        may_forget = self._environment.repeats_after_restarts and world.may_restart_again(dst)
-        return world if may_forget else None
+    def can_end_copies(self, world: World, src: Id, dst: Id) -> bool:
+        """Whether a last copy can arrive on this channel."""
+        return self.have_last_copies and world.steps(dst) and (src, dst) not in world.blocked
 
     def silenced(self, world: World) -> frozenset[Id]:
         """The nodes whose messages a set network must stop repeating in a fair run."""

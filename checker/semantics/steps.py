@@ -369,8 +369,7 @@ class Steps:
             return
         for envelope in (only,) if only else state.flight:
             dst, src = envelope.channel
-            world = self._outages.after_last_copy(state.world, src, dst)
-            if world is None:
+            if not self._outages.can_end_copies(state.world, src, dst):
                 continue
             local = state.locals[self._index[dst]]
             shared = self._joining(state, dst, self._shares(type(envelope.message), local))
@@ -378,10 +377,9 @@ class Steps:
                 continue
             flight = self._network.lost(state.flight, envelope)
             for action, effect in self._delivered(local, envelope, *shared):
-                if self._no_ops or effect.changes(local):
-                    note = f"{LAST_COPY}; {action.note}" if action.note else LAST_COPY
-                    after = self._after(state, dst, effect, flight, world)
-                    yield attrs.evolve(action, note=note, is_last_copy=True), after
+                note = f"{LAST_COPY}; {action.note}" if action.note else LAST_COPY
+                after = self._after(state, dst, effect, flight, state.world)
+                yield attrs.evolve(action, note=note, is_last_copy=True), after
 
     def _may_happen(self, before: ClusterState, after: ClusterState) -> bool:
         """Whether the model's assumptions allow a fault."""

@@ -88,8 +88,8 @@ class StopReason:
                 return "a run never settles, and keeps raising its epochs"
             case "recurring":
                 return (
-                    "it fails again and again in a run that never settles; to get a verdict, let the"
-                    " model come to rest, or declare the property with @eventually_always"
+                    "it fails again and again in a run that never settles; to get a verdict, declare"
+                    " the property with @eventually_always"
                 )
             case "paused":
                 return "the search was far from its end, so other scopes came first"

@@ -78,6 +78,7 @@ class System:
             erases_senders=self.reductions.erases_senders,
             in_order=environment.network == "fifo",
             one_way=environment.has_one_way_cuts,
+            delays_resets=Observes.LAST_VALUES in self.observed,
         )
         #: Selects the dead messages, while a search removes them.
         self.dead_messages: DeadMessages | None = None
@@ -85,8 +86,6 @@ class System:
         self.takes_echoes = False
         #: See `second_copies.py`; None until a complete search or the table cache has told.
         self.second_copies_can_matter: bool | None = None
-        #: The same for the copies from dead nodes alone, if that was examined.
-        self.dead_copies_can_matter = True
         #: The lanes: those of processes, then those of shared components.
         self.ids = (*self.model_cache.ids, *self.model_cache.components)
         #: The state constraints. A state that violates one is not expanded.
@@ -425,8 +424,8 @@ class System:
         return _leaving(state, self._steps.deliveries(state))
 
     def last_copies(self, state: ClusterState) -> list[Move]:
-        """The deliveries that take a message out of a set network, but leave the fault state alone."""
-        return [move for move in self._steps.last_copies(state) if move[1].world == state.world]
+        """The deliveries that take a message out of a set network."""
+        return [*self._steps.last_copies(state)]
 
     def fault_free_steps(
         self, state: ClusterState, *, limited: bool = True, restarts: bool = False

@@ -12,7 +12,7 @@ import attrs
 
 from splitbrain.semantics.environment import Budget
 from splitbrain.semantics.rollouts import NO_ROLLOUT, Rollout
-from splitbrain.semantics.shares import Times, less, process_share, share
+from splitbrain.semantics.shares import less, process_share, share
 from splitbrain.spec.protocol import Link
 from splitbrain.spec.values import Id
 from splitbrain.traces.faults import FAULTS
@@ -88,14 +88,6 @@ class World:
         if not restarts or isinstance(restarts, int):
             return frozenset() if restarts else down
         return frozenset(id for id in down if process_share(restarts, id) is None)
-
-    def may_restart_again(self, id: Id) -> bool:
-        """Whether a running process can still go down and return."""
-        budget = self.budget
-        if id in self.rollout.waiting or id == self.rollout.process("terminating"):
-            return True
-        can_crash = _allows(budget.crashes, id) or _allows(budget.failed_disks, id)
-        return _allows(budget.rollouts, id) or (can_crash and _allows(budget.restarts, id))
 
     @property
     def is_transient(self) -> bool:
@@ -235,10 +227,6 @@ class World:
             yield Change("resume", attrs.evolve(self, paused=self.paused - {id}), id)
         if self.detector is None and any((b, a) not in self.blocked for a, b in self.blocked):
             yield Change("heartbeats", attrs.evolve(self, detector="incoming"))
-
-
-def _allows(times: Times, id: Id) -> bool:
-    return process_share(times, id) is not None
 
 
 @cache

@@ -187,6 +187,7 @@ class Property:
         origin: The property from which the checker has derived this form; see
         `semantics/property_forms/forms.py`.
         expression: Its text, if it comes from `--invariant`.
+        sees_last_values: Whether a crashed node shows it the view from before the crash.
     """
 
     name: str
@@ -210,6 +211,7 @@ class Property:
     holds: Holds | None = None
     origin: Property | None = attrs.field(default=None, repr=False)
     expression: str = attrs.field(default="", repr=False)
+    sees_last_values: bool = attrs.field(default=False, repr=False)
 
     def __attrs_post_init__(self) -> None:
         if self.decorated != (self.function, self.fields):

@@ -29,6 +29,11 @@ TAKEN: dict[Kind, str] = {
     "poll": "s, replies",
     "meet": "s, t",
 }
+#: Why a handler may not yield, and what to write.
+ONE_STEP = (
+    "but a handler is one atomic step: return a list of outcomes for a choice, or write a handler for"
+    " each step of a sequence, with a field that says which comes next"
+)
 #: A parameter with a default receives the sender of a message only under these names.
 SENDER_NAMES = {"src", "sender"}
 #: The methods that a model may override.
@@ -59,6 +64,8 @@ def check_signatures(protocol: type[Protocol], attempt: Attempt = STOP_AT_FIRST)
 def _check_handler(protocol: type[Protocol], handler: Handler) -> None:
     shares = [share.name for share in handler.shares]
     method = getattr(protocol, handler.name)
+    if inspect.isgeneratorfunction(method):
+        raise ModelError(f"{_place(method)}{protocol.__name__}.{handler.name} yields, {ONE_STEP}")
     if handler.kind != "deliver" or takes_sender(method, len(shares), bound=False):
         taken = ", ".join([TAKEN[handler.kind], *shares])
         known = [component.name for component in components(protocol)]

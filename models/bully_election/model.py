@@ -10,7 +10,8 @@ Abstractions:
 
 - Asking the other nodes is one atomic round, and the failure detector is perfect.
 - Announcements carry a term, so that a late one is ignored.
-- Links are reliable, so the coordinator announces itself only once.
+- Links are reliable, so the coordinator announces itself only once. A resignation waits for the
+  announcement of its term.
 - Crashes are clean for the same reason. With `--crash-mode abrupt`, a dead coordinator's term may reach
   one node but not the successor, whose lower term that node then ignores. In the paper, the successor
   announces itself again when that node asks it.
@@ -164,8 +165,10 @@ class BullyElection(Protocol[Node]):
         return Outcome(evolve(s, demoted=True), to(self.others(s), Resign(s.term)))
 
     @upon(Resign)
-    def resign(self, s: Node, msg: Resign, src: Id) -> Outcome:
+    def resign(self, s: Node, msg: Resign, src: Id) -> Outcomes:
         """The coordinator has restarted before it was suspected."""
+        if msg.term > s.term:
+            return ()
         return Outcome(evolve(s, leader=None) if (src, msg.term) == (s.leader, s.term) else s)
 
     def view(self, s: Node) -> LeaderView:

@@ -12,6 +12,7 @@ from splitbrain.traces.faults import FAULTS
 from splitbrain.traces.plain import short
 from splitbrain.traces.wording.assumptions import Assumption
 
+ANY_TIME = "timeouts may fire at any time"
 _BUDGETS = {fault.budget: fault.words for fault in FAULTS}
 _RULES = {
     "heal": {
@@ -36,12 +37,12 @@ _RULES = {
     },
     "crash_mode": {
         "abrupt": "a crash may lose messages that the node has sent",
-        "fading": "a dead node's messages are not repeated forever",
+        "fading": "a message that has arrived need not arrive again",
         "clean": "",
         "auto": "",
     },
     "timing": {
-        "asynchronous": "timeouts may fire at any time",
+        "asynchronous": ANY_TIME,
         "synchronous": "timeouts wait for messages in flight",
     },
     "detector": {
@@ -121,8 +122,6 @@ def _rules(scope: Mapping[str, Any]) -> Iterator[Assumption]:
             value = short(scope[name])
             if text := _RULES.get(name, {}).get(value, f"{name} = {value}"):
                 yield Assumption("assumes" if (name, value) in _RESTRICTIONS else "scope", text)
-    if scope.get("crash_mode") == "fading" and scope.get("links") in ("auto", "reliable"):
-        yield Assumption("scope", "a message that has arrived need not arrive again")
 
 
 def budget_words(scope: Mapping[str, Any]) -> tuple[list[str], list[str]]:

@@ -1,9 +1,6 @@
-"""Words the bound for something that grows, so that the properties can still be decided.
+"""Words the bound for something that grows. No remedy changes the algorithm.
 
-properties           bound
-only safety          `limit=`, or a state constraint on the messages in flight
-recoverability       `limit=`, because a state constraint leaves it undetermined
-liveness, `at_rest`  `when=`, because they say nothing about a run that is cut short
+A timer gets a `limit=`. If only safety is checked, copies of messages get a state constraint.
 """
 
 import ast
@@ -20,10 +17,6 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler
 from splitbrain.traces.wording.scope import listed
 
-GUARD_ASSUMPTION = (
-    'The verdict then assumes that the algorithm stops there: "holds" says nothing about longer'
-    " runs, and a counterexample may only show that the bound is too low."
-)
 _FEW_COPIES = """\
 To check only the runs with few messages in flight, import bound from splitbrain, and add to the model:
     @bound()
@@ -46,7 +39,7 @@ class Remedies:
     ) -> None:
         self._system = system
         self._moves = moves
-        self._needing_guards = needing_whole_runs(properties)
+        self._needing_whole_runs = needing_whole_runs(properties)
         has_goals = any(map(asks_for_progress, properties))
         self._allows_constraint = system.subject.has_plain_states and not has_goals
 
@@ -66,12 +59,14 @@ class Remedies:
             return self._bound_timers(timers)
         ((kind, name), _), *_ = Counter((each.kind, each.name) for each in recent).most_common()
         if kind != "deliver":
-            return f"Give the event {name} a smaller budget, or bound it in its handler."
+            return f"Give the event {name} a smaller budget."
         late = [action for action, _ in self._moves[len(self._moves) // 2 :]]
         # A timer that still fires is the likely source of the messages, and is easier to bound.
         if timers := self._timers_in(late):
             return self._bound_timers(timers)
-        return f"Bound it in the handler of {name}. {GUARD_ASSUMPTION}"
+        return (
+            f"The handler of {name} enlarges it: exclude the larger states with a @bound() method."
+        )
 
     def _copies_per_step(self) -> int:
         counts = (count for action, _ in self._moves for count in Counter(action.sends).values())
@@ -84,25 +79,21 @@ class Remedies:
 
     def _bound_timers(self, timers: Sequence[Handler]) -> str:
         lines = [self._bound_timer(timer) for timer in timers]
-        if self._needing_guards:
-            names = listed(self._needing_guards)
-            lines.append(f"It must be a guard, so that {names} can be decided. {GUARD_ASSUMPTION}")
+        if self._needing_whole_runs:
+            names = listed(self._needing_whole_runs)
+            lines.append(f"A run that reaches this bound can leave {names} without a verdict.")
         return "\n".join(lines)
 
     def _bound_timer(self, timer: Handler) -> str:
-        keyword = "when" if self._needing_guards else "limit"
-        present = getattr(timer, keyword)
         name = f"the timer {timer.name}"
-        condition = ""
-        if self._system.subject.has_plain_states:
-            condition = stopping_condition(self._system, timer, self._moves)
-        elif not self._needing_guards:
+        if not self._system.subject.has_plain_states:
             return f"Give {name} this argument:\n    times={FIRINGS}"
+        condition = stopping_condition(self._system, timer, self._moves)
         if not condition:
-            return f"Count the firings of {name} in a new field, and bound that in its {keyword}=."
-        source = joined_lambda(present, ast.parse(condition, mode="eval").body)
+            return f"Count the firings of {name} in a new field, and bound that in its limit=."
+        source = joined_lambda(timer.limit, ast.parse(condition, mode="eval").body)
         if not source:
-            return f"Let the {keyword}= of {name} also require {condition} of its local state s."
-        if present:
-            return f"Replace the {keyword}= of {name} by:\n    {keyword}={source}"
-        return f"Give {name} this argument:\n    {keyword}={source}"
+            return f"Let the limit= of {name} also require {condition} of its local state s."
+        if timer.limit:
+            return f"Replace the limit= of {name} by:\n    limit={source}"
+        return f"Give {name} this argument:\n    limit={source}"

@@ -5,6 +5,7 @@ from collections.abc import Iterable
 import attrs
 
 from splitbrain.search.api import Counts
+from splitbrain.semantics.calls.merged_views import Declaration
 from splitbrain.semantics.system import System
 
 
@@ -32,8 +33,8 @@ class Tally:
     changed_fields: set[str] = attrs.field(factory=set)
     #: The properties whose search has shown that fading crashes would change nothing.
     need_no_second_copy: set[str] = attrs.field(factory=set)
-    #: The properties for which it has shown that of the copies from dead nodes.
-    need_no_dead_copy: set[str] = attrs.field(factory=set)
+    #: By the name of a property: its parts that a complete search has shown to see a crash's reset.
+    reset_readers: dict[str, list[Declaration]] = attrs.field(factory=dict)
     #: If there is a limit on work: that of all passes before the current one, and that of this one.
     earlier_work: int = 0
     current_work: int = 0

@@ -8,6 +8,8 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import is_allowed
 from splitbrain.checks.report import Report, Result
 from splitbrain.checks.wording.link_caveats import (
+    answered_polls,
+    atomic_steps,
     covered_losses,
     loss_caveats,
     narrower_rules,
@@ -59,8 +61,9 @@ def scope_of(plan: Plan, *, keeps_spread: bool = True) -> list[Assumption]:
     size = size_and_bounds(plan, keeps_spread=keeps_spread)
     return [
         *scope_assumptions(usual_scope(plan), size),
-        *(Assumption("scope", text) for text in narrower_rules(plan).values()),
+        *(Assumption("scope", text) for text in narrower_rules(plan).values() if text),
         *covered_losses(plan),
+        *atomic_steps(plan),
         *_assumed_faults(plan),
     ]
 
@@ -93,6 +96,7 @@ def caveats(report: Report) -> Iterator[Assumption]:
         yield _fairness(system)
     yield from declared_conditions(plan.properties)
     if report.verdict is not Verdict.VIOLATED:
+        yield from answered_polls(plan)
         yield from untried_losses(plan)
         yield from spared_messages(plan)
         yield from loss_caveats(plan, plan.properties)

@@ -13,7 +13,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.semantics.shares import is_unlimited
 from splitbrain.spec.properties import Property, assumptions_of
 from splitbrain.traces.wording.assumptions import Assumption
-from splitbrain.traces.wording.scope import listed
+from splitbrain.traces.wording.scope import ANY_TIME, listed
 
 NO_LOSS = Assumption("not checked", "messages lost in a crash or a partition", "--links lossy")
 NO_OTHER_LOSS = Assumption(
@@ -25,6 +25,14 @@ RESENT_MESSAGES = Assumption(
 CLEAN_CRASHES = Assumption(
     "not checked", "crashes that lose what the node has sent", "--crash-mode abrupt"
 )
+#: The kinds of steps to which each rule of the fault model applies.
+_STEPS_OF_RULE = {
+    "network": {"deliver"},
+    "links": {"deliver"},
+    "crash_mode": {"deliver"},
+    "timing": {"timeout", "poll", "meet"},
+    "detector": {"suspect", "trust"},
+}
 
 
 def assumes_reliable_links(plan: Plan) -> bool:
@@ -45,10 +53,16 @@ def assumes_clean_crashes(plan: Plan) -> bool:
 
 
 def narrower_rules(plan: Plan) -> dict[str, str]:
-    """The exact words for each rule of `Plan.scope` whose usual words promise more losses than the
-    check has."""
+    """The exact words for each rule of `Plan.scope` whose usual words promise more than the check
+    has. A rule about steps that the model lacks gets no words."""
     environment = plan.environment
-    rules = {}
+    kinds = plan.step_kinds
+    rules = {name: "" for name, steps in _STEPS_OF_RULE.items() if kinds.isdisjoint(steps)}
+    if "deliver" not in kinds:
+        # No timeout has a message to wait for.
+        if environment.timing == "synchronous":
+            rules.setdefault("timing", ANY_TIME)
+        return rules
     # A deep check lists the losses that declared reliable links rule out, whatever its properties are.
     if environment.network == "set" and (environment.links == "reliable" or not plan.hides_delays):
         rules["network"] = "messages may be duplicated and reordered"
@@ -59,7 +73,7 @@ def narrower_rules(plan: Plan) -> dict[str, str]:
 
 def covered_losses(plan: Plan) -> Iterator[Assumption]:
     """Says for which properties a set network covers every loss, unless its usual words do."""
-    if "network" not in narrower_rules(plan) or not _covers_some_property(plan):
+    if not narrower_rules(plan).get("network") or not _covers_some_property(plan):
         return
     text = "the loss of any message is covered"
     if names := _uncovered_properties(plan):
@@ -129,6 +143,23 @@ def spared_messages(plan: Plan) -> Iterator[Assumption]:
         yield Assumption("assumes", text)
 
 
+def answered_polls(plan: Plan) -> Iterator[Assumption]:
+    """Without drops, a missing reply tells a node for certain that its peer is down or cut off."""
+    environment = plan.environment
+    if "poll" in plan.step_kinds and not environment.budget.drops:
+        option = "--network bag --drops 1" if environment.network == "set" else "--drops 1"
+        yield Assumption("assumes", "every running, connected peer answers a poll", option)
+
+
+def atomic_steps(plan: Plan) -> Iterator[Assumption]:
+    """No fault interrupts a step that a node takes with a shared component or a peer."""
+    partners = [*dict.fromkeys(share.name for h in plan.subject.handlers() for share in h.shares)]
+    partners += ["a peer"] if "meet" in plan.step_kinds else []
+    if partners:
+        text = f"a step with {listed(partners, 'or')} is atomic, and loses no reply"
+        yield Assumption("assumes", text)
+
+
 def blind_to_loss(plan: Plan, properties: Iterable[Property]) -> list[str]:
     """The properties for which a set network does not cover the loss of a message.
 
@@ -138,7 +169,7 @@ def blind_to_loss(plan: Plan, properties: Iterable[Property]) -> list[str]:
     the message has arrived.
     """
     environment = plan.environment
-    if environment.network != "set":
+    if environment.network != "set" or "deliver" not in plan.step_kinds:
         return []
     if environment.timing == "synchronous" or environment.heals_at_rest:
         # Further runs cannot refute a `reachable` property.

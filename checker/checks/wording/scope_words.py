@@ -92,7 +92,7 @@ def is_fault_free(plan: Plan) -> bool:
     # Such a subject has faults of its own, which the fault model does not show.
     if plan.subject.scope_text():
         return False
-    loses_messages = plan.environment.network == "set"
+    loses_messages = plan.environment.network == "set" and "deliver" in plan.step_kinds
     return not (has_fault_budget(plan) or loses_messages or own_crashes(plan))
 
 

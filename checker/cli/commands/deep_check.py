@@ -13,7 +13,6 @@ from rich.text import Text
 
 from splitbrain.checks.client_views import skipped_view_remarks
 from splitbrain.checks.diagnosis.unchanged_fields import unchanged_field_remarks
-from splitbrain.checks.diagnosis.undecided import ways_to_decide
 from splitbrain.checks.grades import Grade, result_word
 from splitbrain.checks.wording.scope_words import scope_line
 from splitbrain.checks.wording.summary import unlisted_text
@@ -48,6 +47,7 @@ from splitbrain.deep.table import Table
 from splitbrain.deep.wording import TEXT_WORDS, failure_text, row_detail
 from splitbrain.errors import UsageError
 from splitbrain.runs.comparisons.comparison import record_compared
+from splitbrain.runs.explanations.undecided import open_goal_lines
 from splitbrain.search.sources import is_shipped
 from splitbrain.traces.characters import printable
 from splitbrain.traces.formats import itf
@@ -157,7 +157,7 @@ def _print_text(
         console.print()
     for note in notes:
         console.print(Text(printable(note)))
-    for advice in (*_ways_to_decide(table), *_next_steps(table)):
+    for advice in (*_open_goal_lines(table), *_next_steps(table)):
         console.print(Text(printable(advice)), soft_wrap=True)
     print_written(console, pictures)
     colour = _COLOURS.get(table.verdict, "yellow")
@@ -180,9 +180,9 @@ def _longer_check(table: Table) -> NextStep | None:
     return NextStep(command, "to search the incomplete scopes for longer")
 
 
-def _ways_to_decide(table: Table) -> list[str]:
+def _open_goal_lines(table: Table) -> list[str]:
     suspects = [each.report for each in table.blocking_doubts if each.is_suspected]
-    return [*ways_to_decide(suspects[0] if suspects else table.base)]
+    return [*open_goal_lines(suspects[0] if suspects else table.base)]
 
 
 def _next_steps(table: Table) -> list[str]:

@@ -27,7 +27,7 @@ Your own algorithm may also need these, from splitbrain:
 
     self.processes()                     all ids, in order; an id never equals an int
     FrozenDict                           a mapping in a state: s.store | {{key: value}}
-    @timeout(limit=lambda s: s.term < 2) a bound on whatever grows; with a liveness property, use when=
+    @timeout(limit=lambda s: s.term < 2) a bound on whatever grows
     @request                             a client's request, on (self, s), with --requests 1
     @upon(Suspect)                       a peer has failed, on (self, s, peer), with --detector perfect
     terms: int = bound(2)                a parameter of the model that --deep may raise

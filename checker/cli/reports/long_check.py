@@ -92,9 +92,9 @@ def _goal_advice(report: Report) -> Iterator[str]:
         return
     # Imported late, for the start-up time of other checks.
     from splitbrain.checks.diagnosis.outages import outage_remarks
-    from splitbrain.checks.diagnosis.undecided import ways_to_decide
+    from splitbrain.runs.explanations.undecided import open_goal_lines
 
-    yield from ways_to_decide(report)
+    yield from open_goal_lines(report)
     yield from outage_remarks((report, result) for result in report.results)
 
 

@@ -21,9 +21,10 @@ ONE_WAY_REVISION = 3
 FIELDS_REVISION = 4
 #: The revision of searches for `NAME_with_majority`.
 MAJORITY_REVISION = 6
-#: The revision of searches with partitions for a property that declares `holds="with-majority"`, and
-#: of those with fading crashes and restarts.
+#: The revision of searches with partitions for a property that declares `holds="with-majority"`.
 DECLARATIONS_REVISION = 7
+#: The revision of searches with fading crashes in a set network.
+LAST_COPIES_REVISION = 8
 
 
 @attrs.frozen
@@ -76,10 +77,10 @@ class CheckpointPolicy:
         """The revision of the rules that this search depends on."""
         names = self.identity.get("properties", ())
         scope = self.identity.get("scope", {})
+        if (scope.get("network"), scope.get("crash_mode")) == ("set", "fading"):
+            return LAST_COPIES_REVISION
         has_sides = scope.get("partitions", "0") != "0"
         if has_sides and any(" with-majority" in name for name in names):
-            return DECLARATIONS_REVISION
-        if scope.get("crash_mode") == "fading" and scope.get("restarts", "0") != "0":
             return DECLARATIONS_REVISION
         if any(SUFFIX in name for name in names):
             return MAJORITY_REVISION

@@ -184,7 +184,8 @@ class Beginnings:
                 raise ModelError(
                     f"{place(self._protocol.boot)}: {local.id} may start with different values of"
                     f" {field.name}, which a crash loses, so its value after a restart is ambiguous:"
-                    f" mark {key[1].__name__}.{field.name} durable(), or write boot(self, id)"
+                    f" write boot(self, id), or mark {key[1].__name__}.{field.name} durable() if a"
+                    " node stores it"
                 )
         self._fresh[key] = boots[0]
         return boots[0]

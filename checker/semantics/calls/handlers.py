@@ -59,6 +59,7 @@ class ModelCache:
         erases_senders: bool = True,
         in_order: bool = False,
         one_way: bool = False,
+        delays_resets: bool = False,
     ) -> None:
         """
         Args:
@@ -67,6 +68,7 @@ class ModelCache:
                 `anonymous=True`.
             in_order: Whether a refused message blocks those behind it.
             one_way: Whether a link can fail in one direction only.
+            delays_resets: Whether a crashed node keeps its volatile fields until its next event.
         """
         check_overrides(type(protocol))
         self.protocol = protocol
@@ -126,9 +128,12 @@ class ModelCache:
 
         #: (kind, state before, state after) for each crash and disk fault so far.
         self.harms_seen: dict[tuple[int, int], tuple[str, Any, Any]] = {}
+        #: The states before and after each reset that a later event has made up for.
+        self.delayed_resets: dict[int, tuple[Any, Any]] = {}
         #: The reached limits that the table cache has recorded.
         self.cached_limits: Collection[str] = ()
         self._in_order = in_order
+        self.delays_resets = delays_resets
         self._memoise_deliveries(run)
         self._memoise_local_events(run)
         self._memoise_joint_steps(run)
@@ -312,16 +317,30 @@ class ModelCache:
             self.harms_seen[id(local), id(effect.local)] = kind, local, effect.local
         return effects
 
+    def takes_down(self, kind: str, id: Id) -> bool:
+        """Whether a process is down after this fault, and loses its volatile fields."""
+        return kind in ("crash", "stop") or (kind == "disk-failed" and id in self.stopping)
+
+    def _while_down(self, local: Any) -> Any:
+        """The local state that an event of a crashed node finds."""
+        if not self.delays_resets:
+            return local
+        reset = self.crashed(local)
+        self.delayed_resets[id(local)] = local, reset
+        return reset
+
     def _harmed(self, kind: str, local: Any, no_ops: bool) -> tuple[Effect, ...]:
-        if kind == "crash" or (kind == "disk-failed" and local.id in self.stopping):
-            return (Effect(self.crashed(local), ()),)
-        if kind == "stop":
-            # An orderly stop flushes, unless the disk has failed.
-            return (Effect(self.crashed(local if stuck(local) else memory(local)), ()),)
+        if self.takes_down(kind, local.id):
+            if kind == "stop" and not stuck(local):
+                # An orderly stop flushes.
+                local = self.value(memory(local))
+            return (Effect(local if self.delays_resets else self.crashed(local), ()),)
         if kind in ("terminate", "ready"):
             return self.report(kind, local)
         if kind == "disk-failed" and stuck(local):
             return ()
+        if kind != "disk-failed":
+            local = self._while_down(local)
         if kind == "disk-lost" and self.dispatch.taker(kind, local) is None:
             effects = tuple(Effect(boot, ()) for boot in self.beginnings.boot(local.id))
         else:
@@ -333,9 +352,15 @@ class ModelCache:
             raise misused(method, "sends a message, but the node is down")
         return tuple(effect for effect in effects if no_ops or effect.changes(local))
 
+    def harmful_transitions(self) -> list[tuple[Any, Any]]:
+        """The local states before and after each change so far that no handler has made."""
+        changes = [(before, after) for _, before, after in self.harms_seen.values()]
+        return [*changes, *self.delayed_resets.values()]
+
     def restart(self, local: Any, *shared: Any) -> tuple[Effect, ...]:
         """The effects of a restart. Without a handler the state is unchanged."""
         report = self._reports.get("restart")
+        local = self._while_down(local)
         return report(local, *shared) if report else (Effect(local, ()),)
 
     def reply(self, handler: Handler, local: Any) -> Any:

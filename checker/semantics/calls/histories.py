@@ -62,6 +62,11 @@ class Histories:
             return self.after(history, before, after)
         return tuple(updated)
 
+    def changes_of(self, fold: Fold) -> list[tuple[Any, Any]]:
+        """The views before and after each step so far that has changed a history."""
+        calls = dict(self._updates)[fold].results.values()
+        return [(old, new) for old, new, seen, now in calls if old is not None and now is not seen]
+
     def _merged(self, fold: Fold, before: Any, after: Any) -> tuple[Any, Any] | None:
         """The views with which a history is updated in place of these; None if it skips them."""
         fields = self._merged_views.fields(fold)

@@ -5,7 +5,7 @@ calls and a sample of the later ones are made twice, and their results compared.
 """
 
 from collections.abc import Callable, Iterable, Iterator
-from inspect import getsourcefile, getsourcelines, isgeneratorfunction, unwrap
+from inspect import getsourcefile, getsourcelines, unwrap
 from pathlib import Path
 from types import GeneratorType, NoneType
 from typing import Any, ClassVar
@@ -20,7 +20,7 @@ from splitbrain.spec.claims.views import missing_family
 from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.inspection.missing_imports import import_advice
 from splitbrain.spec.protocol import Envelope, Handler, Outcome, Protocol, Send
-from splitbrain.spec.signatures import takes_sender
+from splitbrain.spec.signatures import ONE_STEP, takes_sender
 from splitbrain.spec.values import Id, Interned, Parts, held, order_key, same
 
 #: The number of a handler's first calls that are made twice.
@@ -399,28 +399,17 @@ class HandlerCall:
 
     @calls_model
     def _alternatives(self, made: Any) -> tuple[Any, ...]:
-        """The items of a list or generator, or else the result itself."""
+        """The items of a list or generator expression, or else the result itself."""
         if not isinstance(made, GeneratorType):
             return tuple(made) if isinstance(made, list) else (made,)
-        outcomes = []
+        if made.gi_code.co_name != "<genexpr>":
+            raise misused(self._method, f"returns the generator {made.__name__}, {ONE_STEP}")
         try:
-            while True:
-                outcomes.append(next(made))
-        except StopIteration as end:
-            if end.value:
-                raise misused(self._method, "both yields and returns outcomes: yield all") from end
-            is_silent = not outcomes and end.value is None
-            if is_silent and self._message and isgeneratorfunction(self._method):
-                raise misused(
-                    self._method,
-                    "yielded nothing: yield Outcome(s) to ignore the message, or return () to leave"
-                    " it in flight",
-                ) from end
+            return tuple(made)
         except ModelError:
             raise
         except FAULTS as error:
             raise raised(self._method, (), error) from error
-        return tuple(outcomes)
 
     def _effect(
         self, local: Any, outcome: Outcome, partners: tuple[Any, ...], peers: dict[Id, Any]

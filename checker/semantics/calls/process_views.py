@@ -24,3 +24,8 @@ def marked_down(view: Any) -> Any:
         field = attrs.fields_dict(type(view)).get("up")
         return attrs.evolve(view, **{field.alias or "up": False}) if field and field.init else view
     return view._replace(up=False) if "up" in getattr(view, "_fields", ()) else view
+
+
+def hides_crash(view: Any) -> bool:
+    """Whether the view of a crashed process does not show that it is down."""
+    return getattr(view, "up", None) is not False

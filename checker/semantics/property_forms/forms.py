@@ -7,8 +7,7 @@ from collections.abc import Mapping
 
 import attrs
 
-from splitbrain.semantics.property_forms.excuses import MajorityExcuse, as_declared, with_majority
-from splitbrain.semantics.property_forms.running_nodes import MetByRunningNodes, by_running_nodes
+from splitbrain.semantics.property_forms.excuses import as_declared, with_majority
 from splitbrain.spec.claims.majority import SUFFIX, asks_for_progress
 from splitbrain.spec.properties import REACHABLE_SUFFIX, Property
 from splitbrain.spec.protocol import Protocol
@@ -56,19 +55,3 @@ def form_named(name: str, listed: Mapping[str, Property], protocol: Protocol) ->
         if goal and asks_for_progress(goal):
             return stays_reachable(goal)
     return None
-
-
-def same_form(prop: Property, declared: Property, protocol: Protocol) -> Property:
-    """Derive from another property, such as a copy, what `prop` is of its own."""
-    if prop.origin is None:
-        return declared
-    origin = same_form(prop.origin, declared, protocol)
-    if isinstance(prop.function, MetByRunningNodes):
-        return by_running_nodes(origin, protocol)
-    if prop.tests_retries:
-        return stays_reachable(origin)
-    if isinstance(prop.excuse, MajorityExcuse):
-        return with_majority(origin, protocol, prop.excuse.quorum)
-    if prop.name == origin.name + ALWAYS_SUFFIX:
-        return always_required(origin)
-    return as_declared(origin, protocol)

@@ -184,7 +184,7 @@ class DeadMessages:
                             self._pinned_classes |= {type(e.message) for e in effect.sends}
         # A process that cannot restart receives nothing after a crash.
         if self._environment.budget.restarts or self._environment.budget.rollouts:
-            yield from (change[1:] for change in self._model.harms_seen.values())
+            yield from self._model.harmful_transitions()
 
     def _would_vanish(self, call: MemoisedCall, args: list[Any], effect: Effect) -> bool:
         """Whether this step only sends, and a state would wrongly seem quiescent without it."""

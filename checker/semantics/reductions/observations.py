@@ -19,6 +19,8 @@ class Observes(Flag):
     PROGRESS = auto()
     #: The senders of messages, because each has its own fairness condition.
     SENDERS = auto()
+    #: The volatile fields of a crashed node, which then keep their values until it restarts.
+    LAST_VALUES = auto()
 
 
 def observed_by(properties: Iterable[Property]) -> Observes:
@@ -33,6 +35,8 @@ def observed_by(properties: Iterable[Property]) -> Observes:
             observed |= Observes.PROGRESS
         if prop.is_liveness:
             observed |= Observes.SENDERS
+        if prop.sees_last_values:
+            observed |= Observes.LAST_VALUES
         if prop.about is not None:
             observed |= observed_by([prop.about])
     return observed

@@ -66,7 +66,6 @@ def take(properties: PropertyTables) -> bytes:
         "names": list(interners.action_names),
         "limits": tables.system.model_cache.limits_reached(),
         "second_copies_can_matter": tables.system.second_copies_can_matter,
-        "dead_copies_can_matter": tables.system.dead_copies_can_matter,
         "bits": tables.layout.bits,
         "axes": storage.arena.sizes,
         "units": tables.units,
@@ -108,7 +107,6 @@ def restore(
             tables.interners.names(name)
     tables.system.model_cache.cached_limits = facts["limits"]
     tables.system.second_copies_can_matter = facts["second_copies_can_matter"]
-    tables.system.dead_copies_can_matter = facts["dead_copies_can_matter"]
     has_acted = tables.system.model_cache.has_acted
     for name, had_acted in facts["has_acted"].items():
         has_acted[name] = had_acted or has_acted.get(name, False)

@@ -146,8 +146,8 @@ class WorldTables:
                 removal = a.LOSES_ALL if loss.empties else a.LOSES_ONE
                 entry = (self.worlds(loss.after), removal, len(loss.reports), *ends)
                 entries[channel] = self._storage.lists.intern(entry)
-            elif after := outages.after_last_copy(world, src, dst):
-                entry = (self.worlds(after), a.DELIVERS_LAST_COPY, 0)
+            elif outages.can_end_copies(world, src, dst):
+                entry = (self.worlds(world), a.DELIVERS_LAST_COPY, 0)
                 entries[channel] = self._storage.lists.intern(entry)
         return entries
 

@@ -1,23 +1,17 @@
 """Repeats a check whose verdict may rest on copies of a message that nobody would send.
 
-A set network keeps each message, which stands for retransmission. A dead node retransmits nothing,
-so the copies can mislead in both directions:
+A set network keeps each message, but no transport resends one that has arrived. The copies can mislead
+in both directions:
 
+- A follower ignores a `Commit` that overtakes its entry, or a worker restarts and forgets its job. A
+  second copy then reaches the goal.
 - A follower suspects its crashed leader, gets the same heartbeat again, and so on. That cycle is
   unfair. Dropping it would not show that the property holds, because no state of the search lacks
   the heartbeat: a follower that never starts an election would pass too.
-- A worker gets a job, restarts and forgets it. A second copy then reaches the goal.
 
-The second also happens with a live sender, unless the links are lossy: a transport resends a
-message only until it has arrived.
-
-Fading crashes add the states without the message. A check begins without them, because that search is
-smaller. It omits them if its first search shows that no second copy can have an effect
+With fading crashes, any delivery may be the last one. A check begins without them, because that search
+is smaller. It omits them if its first search shows that no second copy can have an effect
 (`semantics/second_copies.py`).
-
-Each subset of the last copies has its own state, so that search can be huge. If only a restart makes a
-second copy matter, the check first tries lossy links, on which only the node that is down loses
-messages. A goal that survives any such loss also survives that of the messages which have arrived.
 """
 
 from collections.abc import Callable
@@ -30,22 +24,22 @@ from splitbrain.checks.planner import is_allowed, kind_of
 from splitbrain.checks.report import Report, Result, merged
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS
-from splitbrain.semantics.outages import has_detector, is_delivery_from, lasting_crashes
+from splitbrain.semantics.outages import is_delivery_from, lasting_crashes
 from splitbrain.semantics.reductions.observations import Observes, observed_by
-from splitbrain.semantics.second_copies import can_examine_second_copies, second_copies_can_matter
-from splitbrain.semantics.system import System
+from splitbrain.semantics.second_copies import (
+    can_examine_second_copies,
+    repeats_forever,
+    second_copies_can_matter,
+)
 
 
-def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
+def with_last_copies(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
     """The report itself if fading crashes give the same verdicts, and otherwise one with them."""
     environment = plan.environment
-    if environment.network != "set" or environment.crash_mode == "fading":
+    if report.exploration.interrupted or not repeats_forever(environment, plan.subject.handlers()):
         return report
     # An abrupt crash can lose the messages of a dead node.
     has_dead_senders = environment.crash_mode != "abrupt" and plan.depends_on_crash_mode
-    has_forgetful_receivers = environment.repeats_after_restarts and plan.depends_on_links
-    if report.exploration.interrupted or not (has_dead_senders or has_forgetful_receivers):
-        return report
     fading = attrs.evolve(
         plan, environment=change_environment(environment, {"crash_mode": "fading"})
     )
@@ -63,17 +57,10 @@ def settle_dead_senders(plan: Plan, report: Report, search: Callable[[Plan], Rep
     # the further ones are too.
     limits = attrs.evolve(plan.request.limits, states=None, depth=None)
     fading = attrs.evolve(fading, properties=goals).searched(limits=limits)
-    attempts = [fading]
-    if {goal.name for goal in goals} <= report.tally.need_no_dead_copy:
-        lossy = change_environment(environment, {"links": "lossy"})
-        attempts.insert(0, attrs.evolve(fading, environment=lossy))
-    for attempt in attempts:
-        again = search(_reduced(attempt))
-        report.tally.add(again.tally)
-        if again.exploration.complete and again.verdict is Verdict.HOLDS:
-            return attrs.evolve(report, seconds=report.seconds + again.seconds)
-        if again.exploration.interrupted:
-            break
+    again = search(_reduced(fading))
+    report.tally.add(again.tally)
+    if again.exploration.complete and again.verdict is Verdict.HOLDS:
+        return attrs.evolve(report, seconds=report.seconds + again.seconds)
     both = merged(fading, [report, again], report.dropped, {})
     return attrs.evolve(both, tally=report.tally)
 
@@ -102,29 +89,8 @@ def examine_second_copies(task: Task) -> None:
     if system.second_copies_can_matter is None:
         renamings = task.symmetry.renamings if task.symmetry else ()
         system.second_copies_can_matter = second_copies_can_matter(system, renamings)
-        if system.second_copies_can_matter and _losses_cover_restarts(system):
-            matter = second_copies_can_matter(system, renamings, only_from_dead=True)
-            system.dead_copies_can_matter = matter
-    if not system.dead_copies_can_matter:
-        task.tally.need_no_dead_copy |= {prop.name for prop in task.properties}
     if not system.second_copies_can_matter:
         task.tally.need_no_second_copy |= {prop.name for prop in task.properties}
-
-
-def _losses_cover_restarts(system: System) -> bool:
-    """Whether lossy links have each run in which a restarted node gets no second copy.
-
-    That run keeps the message until its receiver is down, and loses it then.
-    """
-    environment = system.environment
-    budget = environment.budget
-    if environment.links != "auto" or not environment.repeats_after_restarts:
-        return False
-    # After a second outage, a copy from a dead node could replace a message that the first has lost.
-    has_one_outage = budget.crashes == 1 and not (budget.failed_disks or budget.rollouts)
-    # A message that is kept would hold back a timer or a healing, and a loss waits for the detector.
-    waits = environment.timing == "synchronous" or environment.heals_at_rest
-    return has_one_outage and not (waits or has_detector(environment, system.model_cache.table))
 
 
 def _repeats_dead_message(result: Result) -> bool:
