@@ -225,7 +225,15 @@ class BeyondBounds:
 
     def settles(self, state: ClusterState) -> bool:
         """Whether a run was found in which the goal is met, and stays met."""
-        return any(self._settling_walk(state, walk) for walk in range(MAX_WALKS))
+        system = self._goal.system
+        dead_messages = system.dead_messages
+        # In a local state that the search has not seen, every ignored message would seem dead, and
+        # the next steps would refute the pass.
+        system.remove(None)
+        try:
+            return any(self._settling_walk(state, walk) for walk in range(MAX_WALKS))
+        finally:
+            system.remove(dead_messages)
 
     def _settling_walk(self, state: ClusterState, walk: int) -> bool:
         """Unlike `_walk`, this does not put off the steps beyond a limit, which may undo the goal."""
