@@ -20,7 +20,7 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
    is symmetric, and that each counterexample replays. `watch/` tests that no result depends on the
    order of a set, and that no expression of the user tests nothing.
 5. `verdicts.py` gives each property a result. It holds only after a complete, confirmed search.
-   A goal is searched again if it may rest on a second copy of a message (`dead_senders.py`) or on a
+   It is searched again if it may rest on a second copy of a message (`last_copies.py`) or on a
    crashed node (`crashed_nodes.py`).
 6. The `Report` (`report.py`) merges the searches and has the exit code. `wording/summary.py` puts its
    outcome into words. `wording/assumptions.py` lists the conditions of that verdict as `Assumption`

@@ -132,7 +132,7 @@ def deterministic(monkeypatch):
 def one_crash_mode(monkeypatch):
     """The oracle specifies one search, and not the choice to repeat it with fading crashes."""
     monkeypatch.setattr(
-        "splitbrain.checks.check.settle_dead_senders", lambda plan, report, search: report
+        "splitbrain.checks.check.with_last_copies", lambda plan, report, search: report
     )
 
 

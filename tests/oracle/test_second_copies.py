@@ -56,7 +56,7 @@ def comparisons(kind, first_seed):
         if not fading.exploration.complete:
             continue
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr("splitbrain.checks.check.settle_dead_senders", only_the_first)
+            patch.setattr("splitbrain.checks.check.with_last_copies", only_the_first)
             _, seen = searched(case, scope)
             first, _ = searched(case, scope, reduce)
         yield seed, "rests" in first.tally.need_no_second_copy, not seen_if_fading <= seen

@@ -4,7 +4,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks import dead_senders
+from splitbrain.checks import last_copies
 from splitbrain.runs.positions import Position, retrace
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.reductions.lifting import lift
@@ -125,9 +125,9 @@ def test_an_unfinished_second_search_is_no_pass(monkeypatch):
 
     def after_the_limit(*arguments):
         clock.sleep(60)
-        return dead_senders.settle_dead_senders(*arguments)
+        return last_copies.with_last_copies(*arguments)
 
-    monkeypatch.setattr("splitbrain.checks.check.settle_dead_senders", after_the_limit)
+    monkeypatch.setattr("splitbrain.checks.check.with_last_copies", after_the_limit)
     report = sb.check(Handover(saves_job=True), properties=["ends_served"], time_limit=30)
     assert report.verdict == "undetermined"
 
@@ -244,9 +244,9 @@ def second_searches(monkeypatch):
             states.append(again.tally.states)
             return again
 
-        return dead_senders.settle_dead_senders(plan, report, counted_search)
+        return last_copies.with_last_copies(plan, report, counted_search)
 
-    monkeypatch.setattr("splitbrain.checks.check.settle_dead_senders", counting)
+    monkeypatch.setattr("splitbrain.checks.check.with_last_copies", counting)
     return states
 
 

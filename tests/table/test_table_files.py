@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from benchmarks.models.raft_election import RaftElection
 from splitbrain import Budget, Environment, Id, Outcome, invariant, reachable, timeout
 from splitbrain.catalogue.catalogue import Scope, plan_of_bug, plan_of_scope, read
-from splitbrain.checks import dead_senders
+from splitbrain.checks import last_copies
 from splitbrain.checks.execution.engines import Task, search
 from splitbrain.checks.execution.tally import Tally
 from splitbrain.loading.registry import find, installed
@@ -408,13 +408,13 @@ def test_a_folder_for_files_of_this_user(monkeypatch: pytest.MonkeyPatch, tmp_pa
 @pytest.mark.release
 def test_second_copies_are_examined_once_and_with_all_calls(command, place, monkeypatch):
     known_calls = []
-    examine = dead_senders.second_copies_can_matter
+    examine = last_copies.second_copies_can_matter
 
     def counting(system, renamings):
         known_calls.append(len(system.model_cache.deliver.results))
         return examine(system, renamings)
 
-    monkeypatch.setattr(dead_senders, "second_copies_can_matter", counting)
+    monkeypatch.setattr(last_copies, "second_copies_can_matter", counting)
     assert command("check", "multi-paxos", "--no-cache") == 0
     # The tables of an incomplete search have many calls, but not the answer.
     assert command("check", "multi-paxos", "--max-states=40000") == 20

@@ -50,7 +50,7 @@ class Task(NamedTuple):
     reduction_tests: tuple[Callable[[int], None], ...] = ()
     #: Those of the previous pass.
     earlier_tables: SystemTables | None = None
-    #: Whether a complete search must tell if second copies can matter; see `checks/dead_senders.py`.
+    #: Whether a complete search must tell if second copies can matter; see `checks/last_copies.py`.
     examines_second_copies: bool = False
     #: False if the user has asked for the symmetry by name.
     may_drop_symmetry: bool = False
