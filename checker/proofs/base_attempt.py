@@ -85,6 +85,9 @@ class BaseAttempt:
         self._is_vacuous_in_check |= checked.verdicts[name] == "vacuous"
         if reason := why_infallible(checked.report.system, self._property):
             raise FinishedError(self._not_proved(reason))
+        result = checked.report.results[0]
+        if result.is_doubtful and self._property.kind == "invariant":
+            raise FinishedError(self._not_proved(result.reason))
         return checked.report.plan
 
     def _mismatch(self, model: Protocol, what: str, *, is_open: bool) -> RefusedError:

@@ -195,23 +195,10 @@ class Interpreter:
         if (self.scope.get("crash_mode"), self.scope["network"]) != ("fading", "set"):
             return
         for earlier, letter, later in self.heads(state):
-            is_dead = letter.src in state.crashed()
-            if is_dead or (
-                self.scope.get("links") == "reliable" and self.may_forget(state, letter)
-            ):
-                # Alone in the network, it shows by any further letter that its handler has sent.
-                alone = state._replace(letters=(letter,))
-                for action, after in self.deliveries(alone):
-                    if self.key(after) != self.key(alone):
-                        letters = {typed(e): e for e in earlier + later + after.letters[1:]}
-                        gone = state.gone_with(letter.src) if is_dead else state.gone
-                        yield action, after._replace(letters=(*letters.values(),), gone=gone)
-
-    def may_forget(self, state, letter):
-        """Whether the receiver can still go down and return."""
-        budget = state.budget
-        is_due = letter.dst in state.unrolled or state.rolling == ("stop", letter.dst)
-        return is_due or budget.get("rollouts") or (budget["crashes"] and budget["restarts"])
+            # Alone in the network, it shows by any further letter that its handler has sent.
+            for action, after in self.deliveries(state._replace(letters=(letter,))):
+                letters = {typed(e): e for e in earlier + later + after.letters[1:]}
+                yield action, after._replace(letters=tuple(letters.values()))
 
     def timers(self, state, limited):
         for kind, id in product(("timeout", "poll", "meet"), state.running()):

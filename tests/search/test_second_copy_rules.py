@@ -1,4 +1,4 @@
-"""On a set network, a goal must not rely on a second copy of a dead node's message."""
+"""On a set network, a goal must not rely on a second copy of a message."""
 
 import pytest
 from attrs import evolve, frozen
@@ -271,20 +271,17 @@ def test_the_receiver_of_a_last_copy_may_use_the_only_crash(links):
     assert report.verdict == "violated"
 
 
-def test_a_goal_that_survives_lossy_links_needs_no_fading_crashes(second_searches):
+def test_a_sender_with_a_timer_needs_no_second_copy(second_searches):
     class Resending(Handover):
         @sb.timeout(when=lambda s: s.id == N1)
         def hand_over(self, s):
             return sb.Outcome(evolve(s, has_sent=True), [sb.Send(N2, Job())])
 
-    scope = {"crashes": 1, "properties": ["ends_served"]}
-    lossy_states = sb.check(Resending(), links="lossy", **scope).distinct
-    second_searches.clear()
-    sb.check(Resending(), **scope).assert_holds()
-    assert second_searches == [lossy_states]
+    sb.check(Resending(), crashes=1, properties=["ends_served"]).assert_holds()
+    assert len(second_searches) == 1
 
 
-def test_lossy_links_do_not_stand_in_if_a_loss_waits_for_the_detector():
+def test_a_restart_before_any_suspicion_gets_no_second_copy():
     class Watching(Handover):
         @sb.upon(sb.Suspect)
         def suspect(self, s, peer):
