@@ -38,6 +38,7 @@ RULES = {
     "kraft/one-controller": "Several brokers depend on one controller.",
     "kafka/ignored-variable": "The image does not turn a variable into a setting.",
     "kafka/nodes-differ": "Nodes have different defaults for topics.",
+    "kraft/dynamic-quorum": "The files do not show how a dynamic quorum gets its first voters.",
     "kraft/voters-differ": "Controllers list different voters.",
     "kraft/ephemeral-storage": "A controller restarts without its vote and its log.",
     "kraft/no-majority": "A failure leaves no majority of the controllers.",

@@ -28,7 +28,7 @@ def quorum_check(cluster: KafkaFacts, given: Values) -> CheckSpec:
     """Return the check of the model `kraft`."""
     quorum = read_quorum(cluster, given)
     size = {"nodes": derived(quorum.size, "the controllers that vote", quorum.place)}
-    spec = CheckSpec("kraft", quorum.place, size, assumptions=wording.quorum_assumptions(quorum))
+    spec = CheckSpec("kraft", quorum.place, size)
     if quorum.size == 1:
         found = (wording.shared_controller(quorum.place),) if len(cluster.brokers) > 1 else ()
         return evolve(spec, single=wording.SINGLE_CONTROLLER, diagnostics=found)

@@ -1,5 +1,6 @@
 """The assumption that each of this system's warnings denies."""
 
+from splitbrain.configuration.diagnostics import Denial
 from splitbrain.configuration.rules.assumptions import (
     APART,
     BUGGY,
@@ -13,8 +14,10 @@ from splitbrain.configuration.rules.assumptions import (
     UNSTABLE,
     by_rule,
 )
+from splitbrain.configuration.scenarios import QUESTIONS
 
 _RULES = {
+    Denial("the controllers form one quorum", QUESTIONS): "kraft/dynamic-quorum",
     APART: "kafka/may-not-start",
     UNAVAILABLE: "kafka/too-few-brokers",
     UNSTABLE: "kafka/replication-limits",

@@ -152,8 +152,6 @@ class KraftFacts:
     ids: Sequence[int]
     members: Sequence[Member]
     size: int
-    #: The files give bootstrap servers instead of a list of voters.
-    is_dynamic: bool
     #: Where the voters are listed.
     place: Place
 
@@ -228,7 +226,6 @@ def read_quorum(cluster: KafkaFacts, given: Values) -> KraftFacts:
         ids=list(voters),
         members=members,
         size=given.get("nodes", len(members)),
-        is_dynamic=bool(members and not voters and SCHEMA.find(cluster.servers[0], BOOTSTRAP)),
         place=members[0].location if members else cluster.cluster.place,
     )
 

@@ -1,11 +1,12 @@
 """Input that describes a cluster without being a server: commands, their output, producers' files.
 
-A fragment's workload has the name of its topic or broker. Its settings have the brokers' names.
+A fragment's workload has the name of its topic, broker or file. Its settings have the brokers' names.
 """
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
+from posixpath import basename
 
 from attrs import evolve
 
@@ -42,7 +43,7 @@ TOPIC_CONFIG = "topic configuration"
 BROKER_CONFIG = "dynamic broker configuration"
 PRODUCER = "producer"
 QUORUM = "quorum status"
-STANDALONE = "standalone format"
+FORMAT = "format of a dynamic quorum"
 APPLICATION = "Spring producer"
 CONNECT = "Connect worker"
 DOWNLOAD = "release archive"
@@ -52,6 +53,9 @@ OUTPUT = "command output"
 TOPIC_ID = "TopicId"
 KRAFT_VERSION = "kraft.version"
 SERVERS = "bootstrap.servers"
+CLUSTER_ID = "--cluster-id"
+#: The setting FORMAT of such a fragment has this value, or that of --initial-controllers.
+STANDALONE = "--standalone"
 TOOLS = (
     r"kafka-(?:topics|configs|acls|storage|features|cluster|log-dirs|get-offsets|mirror-maker"
     r"|(?:console|consumer|producer|verifiable|broker|metadata|reassign|leader|preferred|avro|delete)"
@@ -155,10 +159,7 @@ def _quorum_status(source: Source) -> Iterator[Node]:
 def tool(process: Process) -> Iterator[Node]:
     """Read the commands that format a controller, create a topic, or alter settings."""
     if process.program.startswith("kafka-storage"):
-        if any(word.text in ("--standalone", "-s") for word in process.argv):
-            place = process.argv[0].place
-            scope = process.workload.scope
-            yield fragment(STANDALONE, Workload(place, "a command", scope=scope), ())
+        yield from _format(process)
         return
     options = list(_options(process.argv))
     last = {option.name: option.text for option in options}
@@ -181,6 +182,20 @@ def tool(process: Process) -> Iterator[Node]:
         return  # A wrapper that creates whichever topic its user asks for.
     workload = Workload(process.argv[0].place, "a command", name, scope=process.workload.scope)
     yield fragment(kind, workload, (s for option in options for s in _option_settings(option)))
+
+
+def _format(process: Process) -> Iterator[Node]:
+    """Read a command that gives a controller's storage its first voters."""
+    words = [part for word in process.argv for part in word.text.split("=", 1)]
+    after = dict(pairwise((*words, "")))
+    is_standalone = STANDALONE in after or "-s" in after
+    voters = STANDALONE if is_standalone else after.get("--initial-controllers") or after.get("-I")
+    if voters:
+        place = process.argv[0].place
+        file = basename(after.get("--config") or after.get("-c", ""))
+        id = Setting(CLUSTER_ID, after.get(CLUSTER_ID) or after.get("-t", ""), place)
+        workload = Workload(place, "a command", file, scope=process.workload.scope)
+        yield fragment(FORMAT, workload, (Setting(FORMAT, voters, place), id))
 
 
 def _options(argv: Sequence[Setting]) -> Iterator[Setting]:

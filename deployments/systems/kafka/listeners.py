@@ -1,7 +1,7 @@
 """Listeners and voter addresses with which a server does not start, or is not reached."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 
 from attrs import evolve
@@ -155,11 +155,11 @@ def listed_voters(node: Node) -> dict[int, Member]:
 
 @rule(APART)
 def voter_entry_names_another_server(
-    node: Node, servers: Sequence[Node], controllers: Sequence[Node]
+    voters: Mapping[int, Member], servers: Sequence[Node], controllers: Sequence[Node]
 ) -> Iterator[Diagnostic]:
     """A node sends its votes and fetches to a container that is not that controller."""
     fix = "List each controller with its own id, host name and listener port."
-    for id, voter in listed_voters(node).items():
+    for id, voter in voters.items():
         entry = f"{VOTERS} has {id}@{voter.host}:{voter.port}, but that server"
         named = [n for n in servers if is_bridged(n) and voter.host in n.workload.names]
         if len(named) == 1 and named[0] not in controllers:

@@ -15,10 +15,10 @@ from splitbrain.configuration.rules.reachability import is_loopback
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, unfilled
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.kafka import listeners, pitfalls
+from splitbrain.models.systems.kafka import formatting, listeners, pitfalls
 from splitbrain.models.systems.kafka.charts import CHART
 from splitbrain.models.systems.kafka.facts import KafkaFacts, is_adrift, read_facts
-from splitbrain.models.systems.kafka.fragments import STANDALONE
+from splitbrain.models.systems.kafka.fragments import FORMAT, STANDALONE
 from splitbrain.models.systems.kafka.images import first_argument
 from splitbrain.models.systems.kafka.settings import (
     ID,
@@ -41,10 +41,12 @@ _CLUSTER_IDS = ("CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID")
 def facts(nodes: Cluster, given: Values) -> Iterator[Facts]:
     """Yield the facts about each broker and controller."""
     cluster = read_facts(nodes)
+    initial = formatting.initial_voters(cluster)
+    unformatted = formatting.dynamic_quorum_may_not_form(cluster)
     for node in cluster.servers:
         broker = node in cluster.brokers
         identity = node_id(node)
-        voters = listeners.listed_voters(node)
+        voters = listeners.listed_voters(node) or initial
         peers = [
             Address(voter.host, voter.port, voter.location, VOTERS, listeners.CONTROLLER)
             for id, voter in voters.items()
@@ -52,6 +54,7 @@ def facts(nodes: Cluster, given: Values) -> Iterator[Facts]:
         ]
         replicates = broker and (len(cluster.brokers) > 1 or not cluster.complete)
         quorum = node in cluster.controllers and len(cluster.controllers) > 1
+        refusals = (*listeners.refusals(node), *_broker_has_no_coordinator(node)) if broker else ()
         yield Facts(
             node,
             tuple(own for own in listeners.bound(node) if own.purpose or replicates),
@@ -59,9 +62,7 @@ def facts(nodes: Cluster, given: Values) -> Iterator[Facts]:
             peers=tuple(peers),
             directories=tuple(data_directories(node)),
             quorum_probes=listeners.quorum_probes(node) if quorum else "",
-            refusals=(*listeners.refusals(node), *_broker_has_no_coordinator(node))
-            if broker
-            else (),
+            refusals=(*refusals, *unformatted),
             identity=identity,
             address_settings=tuple(_address_settings(node)),
         )
@@ -106,9 +107,10 @@ def findings(nodes: Cluster) -> Iterator[Diagnostic]:
             yield from _cluster_ids_differ(cluster.servers, name)
         for node in cluster.servers:
             yield from _node_generates_its_cluster_id(node)
-    for node in cluster.servers:
+    initial = formatting.initial_voters(cluster)
+    for voters in (*map(listeners.listed_voters, cluster.servers), initial):
         yield from listeners.voter_entry_names_another_server(
-            node, cluster.servers, cluster.controllers
+            voters, cluster.servers, cluster.controllers
         )
     if len(cluster.controllers) > 1:
         for node in cluster.controllers:
@@ -189,7 +191,8 @@ def _node_generates_its_cluster_id(node: Node) -> Iterator[Diagnostic]:
 @rule(APART)
 def _controllers_are_formatted_standalone(cluster: KafkaFacts) -> Iterator[Diagnostic]:
     """Each controller leads a quorum of its own."""
-    commands = cluster.fragments(STANDALONE)
+    ways = (command.document.settings[FORMAT] for command in cluster.fragments(FORMAT))
+    commands = [way for way in ways if way.text == STANDALONE]
     if len(cluster.controllers) > 1 and len(commands) > 1:
         message = (
             "several controllers are formatted with --standalone, so each leads its own quorum"

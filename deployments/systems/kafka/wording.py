@@ -15,7 +15,7 @@ from splitbrain.configuration.diagnostics import (
 )
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Guess, with_id
-from splitbrain.models.systems.kafka.facts import KafkaFacts, KraftFacts, VoterLists
+from splitbrain.models.systems.kafka.facts import KafkaFacts, VoterLists
 from splitbrain.models.systems.kafka.fragments import BROKER_CONFIG
 from splitbrain.models.systems.kafka.settings import (
     AUTO_CREATE,
@@ -85,12 +85,6 @@ def topics_of_applications(factor: int, *, sets_minimum: bool) -> Guess:
 def default_acks(default: str) -> str:
     period = "since" if default == "all" else "before"
     return f"producers use acks={default}, the Java client's default {period} 3.0 (--set acks=...)"
-
-
-def quorum_assumptions(quorum: KraftFacts) -> tuple[str, ...]:
-    if quorum.is_dynamic:
-        return ("the controllers that the files show are the dynamic quorum",)
-    return ()
 
 
 def shared_controller(place: Place) -> Diagnostic:
