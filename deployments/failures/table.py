@@ -170,10 +170,7 @@ def _searched(evaluator: Evaluator) -> FailureTable:
     warnings = [Finding(diagnostic) for diagnostic in diagnostics]
     denials = _denials(diagnostics, spec.health.notices)
     if spec.single:
-        obstacle = next(
-            (d for d in denials if denial_of(d).covers("startup", "availability")), None
-        )
-        return _single_node(evaluator, spec.single, warnings, obstacle)
+        return _single_node(evaluator, spec.single, warnings, denials)
     searched = tuple(evaluator.evaluate(values) for values in check.cases())
     cases = tuple(_doubted(case, denials) for case in searched)
     if reason := parallel_rollout(check.target.cluster):
@@ -268,16 +265,16 @@ def _without_rollout(case: Evaluation, reason: str) -> Evaluation:
 
 
 def _single_node(
-    evaluator: Evaluator, sentence: str, warnings: list[Finding], obstacle: Diagnostic | None
+    evaluator: Evaluator, sentence: str, warnings: list[Finding], denials: Sequence[Diagnostic]
 ) -> FailureTable:
     """A single node is not searched, so it cannot meet a requirement on data or availability."""
     required = sorted({*evaluator.policy.require} - {"split-brain"})
     if required:
         sentence = f"{sentence.rstrip('.')}; --require {required[0]} needs a cluster"
+    # Such a finding stops the node from the start, or shows that other nodes depend on it.
+    obstacle = next((d for d in denials if denial_of(d).covers("node-down", "availability")), None)
     if obstacle:
-        sentence = (
-            f"{sentence.rstrip('.')}; it may not start or accept writes ({obstacle.location})"
-        )
+        sentence = f"{sentence.rstrip('.')}; {denial_reason(obstacle)}"
     verdict = Verdict.UNDETERMINED if required or obstacle else Verdict.HOLDS
     return FailureTable(evaluator.check, verdict, sentence, findings=tuple(warnings))
 

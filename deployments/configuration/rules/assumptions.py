@@ -66,7 +66,7 @@ _RULES = {
         startup/container-name startup/invalid-key startup/invalid-address startup/invalid-id
         startup/unexpanded-variable startup/port-conflict startup/listeners-disagree
         startup/no-password startup/no-coordinator""",
-    UNAVAILABLE: "settings/harmful settings/nodes-differ",
+    UNAVAILABLE: "settings/harmful settings/nodes-differ writes/too-few-replicas",
     UNSTABLE: "settings/short-timeout",
     NO_FAILOVER: "probe/liveness-quorum health/replica-behind",
     NO_COPY: "version/master-newer-than-replica",
@@ -77,7 +77,6 @@ _RULES = {
     UNSETTLED: "health/terms-differ",
     SEARCHED: "quorum/two-voters quorum/even-voters quorum/shared-host health/member-down",
     NOT_A_SCENARIO: "storage/no-volume",
-    NOT_A_QUESTION: "writes/too-few-replicas",
     NO_KNOWN_EFFECT: "input/unknown-setting cluster/warning",
 }
 DENIALS = by_rule(_RULES)

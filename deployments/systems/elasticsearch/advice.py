@@ -6,8 +6,9 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.assumptions import (
     LOSES_DATA,
+    NO_FAILOVER,
     NO_KNOWN_EFFECT,
-    SEARCHED,
+    SEVERAL_FIRST_LEADERS,
     UNAVAILABLE,
 )
 from splitbrain.configuration.rules.inputs import require_known
@@ -72,7 +73,7 @@ def one_voter(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     yield from _only_master_restarts_empty(nodes)
 
 
-@rule(SEARCHED)
+@rule(SEVERAL_FIRST_LEADERS)
 def _node_ignores_its_seed_hosts(voter: Node) -> Iterator[Diagnostic]:
     """A node in single-node mode forms a cluster of its own beside the one that it lists."""
     alone = standalone(voter)
@@ -85,10 +86,13 @@ def _node_ignores_its_seed_hosts(voter: Node) -> Iterator[Diagnostic]:
             " cluster of its own"
         )
         fix = "Remove it to join the others."
-        yield Diagnostic("elasticsearch/separate-bootstrap", "warning", alone.place, message, fix)
+        rule_id = "elasticsearch/separate-bootstrap"
+        yield Diagnostic(
+            rule_id, "warning", alone.place, message, fix, denies=SEVERAL_FIRST_LEADERS
+        )
 
 
-@rule(SEARCHED)
+@rule(NO_FAILOVER)
 def _all_nodes_stop_with_the_master(voter: Node, size: int) -> Iterator[Diagnostic]:
     """No other node can take over from the only master-eligible one."""
     if eligible(voter):

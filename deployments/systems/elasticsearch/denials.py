@@ -4,6 +4,7 @@ from splitbrain.configuration.rules.assumptions import (
     APART,
     FORGETS,
     LOSES_DATA,
+    NO_FAILOVER,
     NO_KNOWN_EFFECT,
     SEARCHED,
     SEARCHED_LOSS,
@@ -16,8 +17,8 @@ _RULES = {
     UNAVAILABLE: "elasticsearch/never-forms",
     LOSES_DATA: "elasticsearch/unsafe-setting",
     FORGETS: "elasticsearch/dynamic-minimum",
-    SEARCHED: """
-        elasticsearch/separate-bootstrap elasticsearch/no-quorum elasticsearch/bootstrap-entry""",
+    NO_FAILOVER: "elasticsearch/no-quorum",
+    SEARCHED: "elasticsearch/separate-bootstrap elasticsearch/bootstrap-entry",
     SEARCHED_LOSS: "elasticsearch/ephemeral-storage",
     NO_KNOWN_EFFECT: "elasticsearch/version elasticsearch/no-vote",
 }

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.versions import Evidence, Span, deciding, possible
 from splitbrain.models.systems.elasticsearch.distribution import ANY_RELEASE
@@ -25,6 +26,7 @@ RELEASES: dict[str, Span] = {
 }
 LABELS = {"1.3": "before 1.4", "1.7": "1.4 to 1.7", "2.x": "2", "6.x": "5 or 6"}
 
+MISFIT = "elasticsearch/version"
 BEGINNING: Release = (0,)
 #: The releases that accept a name.
 SPANS: dict[str, Span] = {
@@ -152,7 +154,8 @@ def zen_version(nodes: Sequence[Node], warnings: list[Diagnostic]) -> Value | Ch
     elif len(versions) < len(RELEASES):
         why = _why_only(versions, found)
     if conflict:
-        warnings.append(Diagnostic("elasticsearch/version", "warning", nodes[0].place, conflict))
+        denies = APART if "6.x" in versions else None
+        warnings.append(Diagnostic(MISFIT, "warning", nodes[0].place, conflict, denies=denies))
     if len(versions) == 1:
         return derived(versions[0], why)
     return Choice("version", {v: LABELS[v] for v in reversed(versions)}, why, "--set version=...")

@@ -10,6 +10,7 @@ from splitbrain.configuration.diagnostics import (
     Diagnostic,
     Place,
 )
+from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import Setting, integer
 from splitbrain.configuration.system import CheckSpec, Values
@@ -22,7 +23,7 @@ from splitbrain.models.systems.elasticsearch.facts import (
 )
 from splitbrain.models.systems.elasticsearch.names import MINIMUM
 from splitbrain.models.systems.elasticsearch.nodes import ephemeral, placement
-from splitbrain.models.systems.elasticsearch.releases import zen_version
+from splitbrain.models.systems.elasticsearch.releases import MISFIT, is_older_than, zen_version
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA
 from splitbrain.models.systems.elasticsearch.voters import (
     MAX_VOTERS,
@@ -71,7 +72,7 @@ def check(facts: ElasticsearchFacts, given: Values) -> CheckSpec:
         tuple(value for value in found.values() if isinstance(value, Choice)),
         single=wording.SINGLE if exact_size == 1 and minimum.value <= 1 else "",
         assumptions=wording.ZEN_ASSUMPTIONS,
-        diagnostics=tuple(dict.fromkeys([*warnings, *_lenient_booleans(facts.nodes)])),
+        diagnostics=tuple(dict.fromkeys([*warnings, *_lenient_booleans(facts.nodes, version)])),
         hosts=size.hosts,
     )
 
@@ -144,8 +145,11 @@ def _sizes(size: Voters, quorum: int) -> Value | Choice:
     return wording.any_size(sizes, size.why, beyond)
 
 
-def _lenient_booleans(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+def _lenient_booleans(nodes: Sequence[Node], version: Value | Choice) -> Iterator[Diagnostic]:
+    possible = version.values if isinstance(version, Choice) else [version.value]
+    may_be_6 = "6.x" in possible and not all(is_older_than(node, (6,)) for node in nodes)
+    denies = APART if may_be_6 else None
     for setting in (s for node in nodes for s in SCHEMA.all(node, names.MASTER)):
         if setting.value not in ("true", "false") and not setting.missing:
             message = f"{setting.name} is {setting.text!r}; version 6 accepts only true and false"
-            yield Diagnostic("elasticsearch/version", "warning", setting.place, message)
+            yield Diagnostic(MISFIT, "warning", setting.place, message, denies=denies)

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.formats.spring import canonical
 from splitbrain.configuration.rules.assumptions import (
+    APART,
     SEARCHED,
 )
 from splitbrain.configuration.rules.runner import rule
@@ -94,7 +95,7 @@ def _server_restarts_empty(parameters: Mapping[str, Value]) -> Iterator[Diagnost
         yield Diagnostic("eureka/starts-empty", "warning", retries.place, message, fix)
 
 
-@rule(SEARCHED)
+@rule(APART)
 def _intended_peer_runs_alone(server: EurekaServer) -> Iterator[Diagnostic]:
     """A server has no peers, although its settings suggest that it should."""
     used = server.lists()
@@ -112,7 +113,7 @@ def _intended_peer_runs_alone(server: EurekaServer) -> Iterator[Diagnostic]:
     if used and re.fullmatch(r"(?:peer|replica)[-_]?\d+", name := server.node.workload.name):
         message = f"{name} lists only itself, so it copies its registrations nowhere"
         fix = "List all other servers."
-        yield Diagnostic("eureka/missing-peer", "warning", server.place, message, fix)
+        yield Diagnostic("eureka/missing-peer", "warning", server.place, message, fix, denies=APART)
 
 
 def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from functools import partial
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, Place
-from splitbrain.configuration.rules.assumptions import NOT_A_QUESTION, UNAVAILABLE
+from splitbrain.configuration.diagnostics import Denial, Diagnostic, Place
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.runner import run
 from splitbrain.models.systems.kafka.facts import KafkaFacts
@@ -28,14 +28,12 @@ def internal_topics(cluster: KafkaFacts, single: bool = False) -> Iterator[Diagn
     brokers = len(cluster.brokers) if cluster.complete or single else 0
     if not cluster.brokers:
         return
-    # A single broker still accepts records without these topics.
-    denies = NOT_A_QUESTION if single else UNAVAILABLE
     for name in INTERNAL_FACTORS:
         check = partial(_internal_topic_lacks_replicas, cluster, name, brokers, single=single)
-        yield from run("internal topic lacks replicas", denies, check)
+        yield from run("internal topic lacks replicas", UNAVAILABLE, check)
     if cluster.fragments(CONNECT):
         check = partial(_connect_topic_lacks_replicas, cluster, brokers)
-        yield from run("Connect topic lacks replicas", denies, check)
+        yield from run("Connect topic lacks replicas", UNAVAILABLE, check)
 
 
 def _internal_topic_lacks_replicas(
@@ -55,7 +53,7 @@ def _internal_topic_lacks_replicas(
         yield _too_few(place, message, brokers)
     elif 0 < factor < minimum and cluster.releases.oldest < (3, 7):
         message = f"{isr_text} and {text}, so {users} cannot commit before Kafka 3.7"
-        yield _finding(place, message, "Use 3 replicas and a minimum of 2.")
+        yield _finding(place, message, "Use 3 replicas and a minimum of 2.", UNAVAILABLE)
     elif factor == 1 and not single:
         yield _finding(place, f"{text}, so one failed broker stops {users}", "Use 3.")
     elif 1 < factor <= minimum:
@@ -69,6 +67,7 @@ def _internal_topic_lacks_replicas(
 
 def _connect_topic_lacks_replicas(cluster: KafkaFacts, brokers: int) -> Iterator[Diagnostic]:
     """Kafka Connect cannot start, or stops when one broker fails."""
+    fix = "Use 3 for all three topics."
     minimum, _, _ = _number(cluster.brokers[0], MIN_ISR, 1)
     settings = [s for node in cluster.fragments(CONNECT) for s in node.document.settings.values()]
     for factor, setting in {int(s.text): s for s in reversed(settings)}.items():
@@ -76,11 +75,11 @@ def _connect_topic_lacks_replicas(cluster: KafkaFacts, brokers: int) -> Iterator
         if 0 < brokers < factor:
             message = f"{text}, which needs {factor} brokers, so Kafka Connect cannot start"
             yield _too_few(setting.place, message, brokers)
+        elif 0 < factor < minimum and cluster.releases.oldest < (3, 7):
+            effect = f"with {MIN_ISR} {minimum} Kafka Connect cannot write before Kafka 3.7"
+            yield _finding(setting.place, f"{text}, so {effect}", fix, UNAVAILABLE)
         elif brokers != 1 and 0 < factor <= minimum:
-            effect = "one failed broker stops Kafka Connect"
-            if factor < minimum and cluster.releases.oldest < (3, 7):
-                effect = f"with {MIN_ISR} {minimum} Kafka Connect cannot write before Kafka 3.7"
-            yield _finding(setting.place, f"{text}, so {effect}", "Use 3 for all three topics.")
+            yield _finding(setting.place, f"{text}, so one failed broker stops Kafka Connect", fix)
 
 
 def _number(node: Node, name: str, default: int) -> tuple[int, str, Place]:
@@ -93,10 +92,8 @@ def _number(node: Node, name: str, default: int) -> tuple[int, str, Place]:
 
 def _too_few(place: Place, message: str, brokers: int) -> Diagnostic:
     fix = f"Add brokers, or set it to {brokers}."
-    # A single broker has no table, and still accepts records.
-    denies = NOT_A_QUESTION if brokers == 1 else UNAVAILABLE
-    return Diagnostic("kafka/too-few-brokers", "warning", place, message, fix, denies=denies)
+    return Diagnostic("kafka/too-few-brokers", "warning", place, message, fix)
 
 
-def _finding(place: Place, message: str, fix: str) -> Diagnostic:
-    return Diagnostic("kafka/internal-topics", "warning", place, message, fix)
+def _finding(place: Place, message: str, fix: str, denies: Denial | None = None) -> Diagnostic:
+    return Diagnostic("kafka/internal-topics", "warning", place, message, fix, denies=denies)

@@ -10,6 +10,7 @@ from splitbrain.configuration.diagnostics import Denial, Diagnostic
 from splitbrain.configuration.rules.assumptions import (
     APART,
     LOSES_DATA,
+    NO_FAILOVER,
     NOT_A_QUESTION,
     ONLY_DELAYS,
     UNAVAILABLE,
@@ -92,10 +93,7 @@ _AGREEMENTS = (
     Agreement("security.inter.broker.protocol", "plaintext", "they may not reach each other"),
     Agreement(PROTOCOL, None, "a broker may not understand the controller"),
     Agreement(
-        "message.max.bytes",
-        None,
-        "a new leader rejects records that the old one took",
-        denies=NOT_A_QUESTION,
+        "message.max.bytes", None, "a new leader rejects records that the old one took", NO_FAILOVER
     ),
     Agreement(INTERNAL_FACTORS[0], None, "the first broker that is asked decides the replicas"),
 )

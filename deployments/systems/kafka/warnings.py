@@ -117,7 +117,7 @@ def _topics_need_more_than_one_broker(
         fix = "Add brokers, or set it to 1."
         severity: Severity = "warning" if setting in unused else "error"
         yield finding("writes/too-few-replicas", setting.place, message, fix, severity)
-    require_known(*(setting for setting in settings if setting not in unused))
+    require_known(*settings)
 
 
 def of_storage(ephemeral: Value | None) -> Iterator[Diagnostic]:

@@ -6,7 +6,12 @@ from itertools import islice
 from attrs import evolve
 
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT, SEARCHED
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    NO_KNOWN_EFFECT,
+    SEARCHED,
+    SEVERAL_FIRST_LEADERS,
+)
 from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.quorum import Member, is_local, voter_warnings
 from splitbrain.configuration.rules.runner import rule
@@ -112,7 +117,7 @@ def _server_may_have_the_wrong_id(server: ZooServer) -> Iterator[Diagnostic]:
         yield Diagnostic("zookeeper/myid", "warning", setting.place, message, fix)
 
 
-@rule(SEARCHED)
+@rule(SEVERAL_FIRST_LEADERS)
 def _intended_member_runs_standalone(server: ZooServer) -> Iterator[Diagnostic]:
     """A server that lists no other accepts writes on its own."""
     if server.myid and (server.id or 0) > 1 and len(server.listed.entries) < 2:

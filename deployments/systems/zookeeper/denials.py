@@ -6,6 +6,7 @@ from splitbrain.configuration.rules.assumptions import (
     NOT_A_QUESTION,
     SEARCHED,
     SEARCHED_LOSS,
+    SEVERAL_FIRST_LEADERS,
     UNSTABLE,
     by_rule,
 )
@@ -14,9 +15,9 @@ _RULES = {
     APART: "zookeeper/may-not-start zookeeper/myid",
     UNSTABLE: "zookeeper/short-timeout",
     BUGGY: "zookeeper/known-bugs",
+    SEVERAL_FIRST_LEADERS: "zookeeper/standalone",
     SEARCHED: """
-        zookeeper/standalone zookeeper/weights zookeeper/different-lists
-        zookeeper/missing-server zookeeper/observers""",
+        zookeeper/weights zookeeper/different-lists zookeeper/missing-server zookeeper/observers""",
     SEARCHED_LOSS: "zookeeper/ephemeral-storage",
     NOT_A_QUESTION: "zookeeper/one-server-used",
 }
