@@ -42,6 +42,7 @@ CAUSES = {
     "image": "an image is not known",
     "limit": "reading exceeded a resource limit",
     "invalid": "a file is invalid",
+    "release": "a value is invalid in the known releases",
     "format": "a deployment format is not read, or not in this form",
     "other": "a template, script or reference could not be resolved",
     "code": "a build script or a source file was not read",

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from splitbrain.audit.judgement import INTERNAL_ERROR, NO_VERDICT, Judgement, Remedy, toml_string
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.declared import SETTINGS_FILE
-from splitbrain.configuration.diagnostics import CHART, INVALID, Cause, Place
+from splitbrain.configuration.diagnostics import CHART, INVALID, Cause, Place, Refusal
 from splitbrain.configuration.discovery.logs import BROKEN_CLUSTER
 from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.isolation import REPORT_IT
@@ -30,6 +30,7 @@ _ADD_SETTINGS = "Add the settings files, or the remaining output that the system
 _ADD_CHART = _ADD + ' charts = [{{ path = "CHART", values = [{}] }}], and use --render.'
 _ADD_COMPOSE = _ADD + ' compose = [{{ files = ["BASE", {}] }}]'
 _ADD_IMAGE = 'If the image behaves like a public one, add: images.{} = "PUBLIC-IMAGE:VERSION"'
+_CORRECT = "Correct {}, unless your release accepts it."
 _SEE_OUTPUT = f"{BROKEN_CLUSTER} lists the output that is read."
 #: The names of build scripts and source files, which seldom deploy anything.
 _CODE = re.compile(
@@ -87,6 +88,7 @@ def _by_cause(judgement: Judgement, cluster: Cluster, root: Path) -> Remedy:
         ("image", image, _ADD_IMAGE.format(image), own),
         ("limit", problem.rule == LIMIT, "Run: splitbrain audit --time-limit SECONDS", own),
         ("invalid", is_invalid, f"Correct {problem.location}.", own),
+        ("release", isinstance(problem, Refusal), _CORRECT.format(problem.location), own),
         ("format", problem.cause is Cause.UNREAD_DEPLOYMENT, _COPY, own),
         ("other", True, _COPY, own),
     )

@@ -151,6 +151,19 @@ class ContradictionError(ConfigurationError):
         self.places = places
 
 
+@frozen(kw_only=True)
+class Refusal(Diagnostic):
+    """Input that the known releases refuse. `rules/releases.py` words it for any other release."""
+
+    #: The message without its claim about the server.
+    problem: str
+
+
+def refusal(location: Place, problem: str, fix: str = "", claim: str = "{}") -> InputError:
+    """Return the error for input that the known releases refuse. `claim` has {} for the problem."""
+    return Refusal(INVALID, "error", location, claim.format(problem), fix, problem=problem).error()
+
+
 def unknown(location: Place, message: str, fix: str = "", **facts: Any) -> Diagnostic:
     """Describe a construct that may change a deciding value and was not applied."""
     return Diagnostic(UNKNOWN, "error", location, message, fix, **facts)

@@ -24,6 +24,7 @@ from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
 from splitbrain.configuration.observations import Down, Member, Unread, Version
 from splitbrain.configuration.procedures import Deployment, Procedure
 from splitbrain.configuration.rules.checking import with_findings
+from splitbrain.configuration.rules.releases import for_release
 from splitbrain.configuration.rules.validation import blockers, unknown_names
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.secrets import Secrets
@@ -218,7 +219,7 @@ def _prepare(target: Target) -> Prepared:
     if cluster.nodes == cluster.replies:
         return Prepared(target, problems=(_unlisted(cluster),))
     if problems := blockers(cluster, system.schema, frozenset(target.given)):
-        return Prepared(target, problems=tuple(problems))
+        return Prepared(target, problems=tuple(for_release(system, cluster, p) for p in problems))
     try:
         all_specs = system.checks(cluster, target.given)
         specs = [spec for spec in all_specs if spec.model == cluster.model] or all_specs
@@ -226,7 +227,8 @@ def _prepare(target: Target) -> Prepared:
         target = _with_guesses(target, specs)
         checks = tuple(_check(target, spec) for spec in specs)
     except ConfigurationError as error:
-        return Prepared(target, problems=(diagnose(error, cluster.place),))
+        problem = for_release(system, cluster, diagnose(error, cluster.place))
+        return Prepared(target, problems=(problem,))
     warnings = frozenset(_warning_rules((*all_specs, *specs)))
     values = {
         f"{spec.model}.{name}": parameter.value

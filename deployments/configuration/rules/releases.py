@@ -1,20 +1,31 @@
-"""The rule about releases that are newer than all that is known of their system."""
+"""The rules about releases that are newer than all that is known of their system."""
 
 from collections.abc import Iterator
 
+from attrs import evolve
+
 from splitbrain.configuration.cluster import Cluster
-from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.diagnostics import UNKNOWN, Diagnostic, Refusal
 from splitbrain.configuration.health import observations_of
 from splitbrain.configuration.observations import Version
-from splitbrain.configuration.rules.assumptions import (
-    BUGGY,
-)
+from splitbrain.configuration.rules.assumptions import BUGGY
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.versions import is_newer
 from splitbrain.spec.releases import release_of
 
 UNKNOWN_RELEASE = "version/unknown-release"
+
+
+def for_release(system: SystemSpec, cluster: Cluster, problem: Diagnostic) -> Diagnostic:
+    """Withdraw the claim that a server refuses its input, unless all servers run known releases."""
+    for node in cluster.servers or cluster.nodes:
+        newest = system.newest_release(node)
+        may_be_newer = newest and node.workload.release[:2] > release_of(newest)[:2]
+        if may_be_newer and isinstance(problem, Refusal):
+            message = f"{problem.problem}; that is so in {newest}, but a later release may differ"
+            return evolve(problem, rule=UNKNOWN, message=message)
+    return problem
 
 
 @rule(BUGGY)

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 
 from attrs import evolve
 
-from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
+from splitbrain.configuration.diagnostics import Place, UnknownValueError, refusal
 from splitbrain.configuration.images import ImageSpec
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Setting, require_variables
@@ -80,7 +80,7 @@ def settings(
     mode = lookup("server", "server", "AGENT_MODE", "SERVER_MODE")
     require_variables([mode])
     if mode.text not in ("server", "client"):
-        raise InputError(mode.place, "CONSUL_AGENT_MODE must be server or client")
+        raise refusal(mode.place, "CONSUL_AGENT_MODE must be server or client")
     if mode.text == "server":
         yield evolve(mode, value="true")
     if (address := lookup("bind_addr", "", "BIND_ADDR")).value:

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
-from splitbrain.configuration.diagnostics import InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import InputError, UnknownValueError, refusal
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.rules.reachability import is_remote_ip
@@ -73,12 +73,15 @@ def servers_of(cluster: Cluster) -> list[Node]:
     return servers
 
 
+_REFUSES = "Consul refuses to start: {}"
+
+
 def _validate(node: Node) -> None:
     _validate_bootstrap(node)
     _refuse_removed_features(node)
     factor = node.document.settings.get("performance.raft_multiplier")
     if factor and not factor.missing and not 1 <= integer(factor) <= 10:
-        raise InputError(factor.place, f"Consul refuses to start: {factor.name} must be 1 to 10")
+        raise refusal(factor.place, f"{factor.name} must be 1 to 10", claim=_REFUSES)
     zones = SCHEMA.find(node, ZONES)
     if zones and zones.text and (zones.missing or _has_metadata(node, zones.text)):
         raise UnknownValueError(
@@ -104,7 +107,7 @@ def _validate_bootstrap(node: Node) -> None:
     for message, applies in refusals.items():
         if applies:
             place = expect.place or bootstrap.place or node.place
-            raise InputError(place, f"Consul refuses to start: {message}")
+            raise refusal(place, message, claim=_REFUSES)
 
 
 def _refuse_removed_features(node: Node) -> None:

@@ -1,6 +1,6 @@
 """The settings of a Consul agent."""
 
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import refusal
 from splitbrain.configuration.schema import Schema, SettingSpec, ignored
 from splitbrain.configuration.settings import Setting, integer, require_filled
 
@@ -20,13 +20,13 @@ def switch(setting: Setting) -> bool:
     """Parse a boolean as Go does."""
     require_filled(setting)
     if setting.text.lower() not in ("true", "t", "1", "false", "f", "0"):
-        raise InputError(setting.place, f"{setting.name} should be true or false")
+        raise refusal(setting.place, f"{setting.name} should be true or false")
     return setting.text.lower() in ("true", "t", "1")
 
 
 def _count(setting: Setting) -> int:
     if integer(setting) < 0:
-        raise InputError(setting.place, f"{setting.name} cannot be negative")
+        raise refusal(setting.place, f"{setting.name} cannot be negative")
     return integer(setting)
 
 

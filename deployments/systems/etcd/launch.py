@@ -26,6 +26,7 @@ from splitbrain.models.systems.etcd.settings import (
     SCHEMA,
     from_variables,
     parse,
+    refused,
 )
 from splitbrain.spec.releases import EVER, Release
 
@@ -196,8 +197,8 @@ def flags(words: Sequence[Setting]) -> dict[str, Setting]:
         match = re.fullmatch(r"--?(\w[\w.-]*)(?:=(.*))?", str(word.value), re.DOTALL)
         if not match:
             require_variables([evolve(word, name="an argument of etcd")])
-            message = "this argument is not a valid flag: etcd does not start"
-            raise InputError(word.place, message, "Write each flag as --name=value.")
+            fix = "Write each flag as --name=value."
+            raise refused(word.place, "this argument is not a valid flag", fix)
         name = match[1]
         value = match[2]
         missing = word.missing

@@ -21,7 +21,7 @@ from splitbrain.configuration.settings import (
     with_id,
 )
 from splitbrain.configuration.shell.filesystem import FileSystem
-from splitbrain.models.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, from_variables
+from splitbrain.models.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, from_variables, refused
 from splitbrain.spec.releases import EVER, Release
 
 MAX_MEMBERS = 99
@@ -266,10 +266,10 @@ def _validate_timeouts(server: EtcdServer) -> None:
     if server.resolved(*names):
         heartbeat, election = (SCHEMA.value(server.node, name) for name in names)
         if not 0 < 5 * heartbeat.value <= election.value <= 50_000:
-            raise InputError(
+            raise refused(
                 election.place or server.place(names[0]),
                 f"election-timeout ({election.value} ms) must be at least 5 times a positive"
-                f" heartbeat-interval ({heartbeat.value} ms), and at most 50000: etcd does not start",
+                f" heartbeat-interval ({heartbeat.value} ms), and at most 50000",
             )
 
 

@@ -2,10 +2,11 @@
 
 import re
 from collections.abc import Iterable, Mapping
+from functools import partial
 
 from attrs import evolve
 
-from splitbrain.configuration.diagnostics import InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import InputError, UnknownValueError, refusal
 from splitbrain.configuration.formats.registry import PARSERS
 from splitbrain.configuration.formats.tree import load
 from splitbrain.configuration.process import Files
@@ -30,13 +31,16 @@ def flag_name(name: str) -> str:
     return name[5:].lower().replace("_", "-") if name.startswith("ETCD_") else name
 
 
+refused = partial(refusal, claim="{}: etcd does not start")
+
+
 def _switch(setting: Setting) -> bool:
     """Flags and variables follow Go's ParseBool; the file follows YAML 1.1."""
     if setting.form not in (FLAG, VARIABLE):
         return boolean(setting)
     if not re.fullmatch(r"[01tTfF]|[tT]rue|TRUE|[fF]alse|FALSE", setting.text):
-        message = f"invalid boolean value {setting.text!r} for {setting.name}: etcd does not start"
-        raise InputError(setting.place, message, "Write true or false.")
+        problem = f"invalid boolean value {setting.text!r} for {setting.name}"
+        raise refused(setting.place, problem, "Write true or false.")
     return setting.text[0] in "1tT"
 
 
@@ -90,8 +94,8 @@ SCHEMA = Schema(
 def joins(setting: Setting | None) -> bool:
     """Whether initial-cluster-state is `existing`."""
     if setting and setting.text not in ("new", "existing"):
-        message = f"unexpected initial-cluster-state {setting.text!r}: etcd does not start"
-        raise InputError(setting.place, message, "Write new or existing.")
+        problem = f"unexpected initial-cluster-state {setting.text!r}"
+        raise refused(setting.place, problem, "Write new or existing.")
     return bool(setting and setting.text == "existing")
 
 
@@ -148,7 +152,7 @@ def _configuration_file(source: Source) -> Document:
             name = printable(key.lower())  # Go matches JSON keys in any case.
             spec = SCHEMA.spec(name)
             if spec and not spec.ignored and not isinstance(tree.data, str | None):
-                raise InputError(tree.place, f"{name} must be a single value: etcd does not start")
+                raise refused(tree.place, f"{name} must be a single value")
             if tree.data:
                 settings[name] = _with_placeholders(tree.setting(name))
     return Document(source.file, settings)

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import InputError, UnknownValueError, refusal
 from splitbrain.configuration.rules.quorum import Member, parse_address
 from splitbrain.configuration.schema import Schema, SettingSpec, ignored
 from splitbrain.configuration.settings import Setting, integer, require_filled
@@ -92,7 +92,7 @@ def _text(setting: Setting) -> str:
 
 
 def _invalid(setting: Setting, expected: str) -> InputError:
-    return InputError(setting.place, f"{setting.name} is {setting.text!r}; it should be {expected}")
+    return refusal(setting.place, f"{setting.name} is {setting.text!r}; it should be {expected}")
 
 
 def _positive(setting: Setting) -> int:
@@ -132,7 +132,7 @@ def parse_voters(setting: Setting) -> dict[int, Member]:
             message = f"{VOTERS} is {entry}: unresolved placeholder: render the template first"
             raise UnknownValueError(setting.place, message)
         if not match:
-            raise InputError(setting.place, f"{VOTERS} has {entry!r}; write id@host:port")
+            raise refusal(setting.place, f"{VOTERS} has {entry!r}; write id@host:port")
         if int(match[1]) in voters:
             raise InputError(setting.place, f"{VOTERS} names the id {match[1]} twice")
         voters[int(match[1])] = Member(*parse_address(match[2]), setting.place)

@@ -7,7 +7,7 @@ from difflib import get_close_matches
 
 from attrs import frozen
 
-from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
+from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError, refusal
 from splitbrain.configuration.formats.javascript_values import GAP, Value
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.models.mongodb.topology import (
@@ -81,7 +81,7 @@ def flag(document: Value, name: str, default: bool = False) -> bool:
 
 
 def rejected(place: Place, problem: str) -> InputError:
-    return InputError(place, f"MongoDB rejects this configuration: {problem}")
+    return refusal(place, problem, claim="MongoDB rejects this configuration: {}")
 
 
 def read_members(config: Value, release: Release) -> list[SetMember]:

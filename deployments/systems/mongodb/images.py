@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import UnknownValueError, refusal
 from splitbrain.configuration.distributions import ABRIDGED, BaseImage, Distribution
 from splitbrain.configuration.formats.javascript_values import Value
 from splitbrain.configuration.images import ImageSpec, require_folder, split_reference
@@ -133,7 +133,7 @@ def _role(node: Node) -> str:
         return "primary" if first == own else "secondary"
     require_variables([setting])
     if setting.text not in _MODES:
-        raise InputError(setting.place, f"{MODE} must be one of {', '.join(_MODES)}")
+        raise refusal(setting.place, f"{MODE} must be one of {', '.join(_MODES)}")
     return setting.text
 
 

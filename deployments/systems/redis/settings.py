@@ -9,7 +9,7 @@ from collections.abc import Callable
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import InputError, UnknownValueError, refusal
 from splitbrain.configuration.schema import Schema, SettingSpec
 from splitbrain.configuration.settings import Setting, require_filled, require_variables, unfilled
 from splitbrain.models.systems.redis.unmodelled import TIMING, UNMODELLED
@@ -73,7 +73,9 @@ def rejected(setting: Setting, problem: str, fix: str = "") -> InputError:
     """Return the error for a line with which the server exits. The value is never quoted."""
     if any(word.startswith("#") for word in words(setting)[1:]):
         fix = "Put the comment on a line of its own."
-    return InputError(setting.place, f"{setting.name}: {problem}; the server would not start", fix)
+    return refusal(
+        setting.place, f"{setting.name}: {problem}", fix, "{}; the server would not start"
+    )
 
 
 def _single(setting: Setting) -> str:

@@ -8,7 +8,7 @@ from os.path import basename
 from attrs import frozen
 
 from splitbrain.configuration.cluster import Cluster
-from splitbrain.configuration.diagnostics import ContradictionError, InputError, Place
+from splitbrain.configuration.diagnostics import ContradictionError, InputError, Place, refusal
 from splitbrain.configuration.facts import Directory
 from splitbrain.configuration.java import system_properties
 from splitbrain.configuration.process import Process, Storage
@@ -199,8 +199,10 @@ def _peers(server: RocketmqServer, name: str) -> Peers:
 def _require_broker_starts(server: RocketmqServer, id: str, host: str, place: Place) -> None:
     """A broker parses all but the first character of its id as a Java int."""
     if not re.fullmatch(r".[0-9]{1,10}", id) or int(id[1:]) >= 2**31:
-        message = f"a broker exits with the dLegerSelfId {id!r}: it is not one letter and a number"
-        raise InputError(place, message, "Use n0, n1 and n2, also in dLegerPeers.")
+        problem = f"the dLegerSelfId {id!r} is not one letter and a number"
+        raise refusal(
+            place, problem, "Use n0, n1 and n2, also in dLegerPeers.", "{}: a broker exits"
+        )
     if "-" in host and server.predates(DLEDGER_0_2):
         message = f"before {DLEDGER_0_2}, a broker cuts {host} at its hyphen, and exits"
         raise InputError(place, message, "List IP addresses, or upgrade.")

@@ -7,7 +7,7 @@ from typing import Any
 from attrs import frozen
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import Diagnostic, UnknownValueError, refusal
 from splitbrain.configuration.formats.properties_format import entries
 from splitbrain.configuration.formats.registry import relocate
 from splitbrain.configuration.process import Files
@@ -183,5 +183,5 @@ class RocketmqServer:
         # Any other text may be a placeholder that a deployment tool replaces.
         require_filled(setting)
         expected = {_BOOLEAN: "true|false", _INTEGER: "an integer"}.get(pattern, pattern)
-        message = f"{spec.name} is {text!r}, which RocketMQ would silently ignore"
-        raise InputError(setting.place, message, f"Use {expected.replace('|', ' or ')}.")
+        problem = f"{spec.name} is {text!r}, which RocketMQ would silently ignore"
+        raise refusal(setting.place, problem, f"Use {expected.replace('|', ' or ')}.")

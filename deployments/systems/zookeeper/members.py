@@ -5,7 +5,7 @@ from collections.abc import Mapping
 
 from attrs import frozen
 
-from splitbrain.configuration.diagnostics import InputError, Place
+from splitbrain.configuration.diagnostics import InputError, Place, refusal
 from splitbrain.configuration.settings import Setting, require_variables
 
 _ADDRESS = re.compile(r"(\[[^\]]*\]|[^:]+):([^:]+):([^:]+)(?::([^:]*))?")
@@ -43,7 +43,7 @@ class ServerList:
 
 def refused(place: Place, problem: str, fix: str = "") -> InputError:
     """Return the error for a line on which the server refuses to start."""
-    return InputError(place, f"{problem}, so ZooKeeper does not start", fix)
+    return refusal(place, problem, fix, "{}, so ZooKeeper does not start")
 
 
 def number(setting: Setting, text: str, expected: str = "an integer") -> int:

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 
 from splitbrain.configuration.container import MAX_REPLICAS
-from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError, refusal
 from splitbrain.configuration.rules.assumptions import APART, SEARCHED, UNSTABLE
 from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.runner import rule
@@ -53,8 +53,8 @@ def validate(server: ZooServer) -> list[Diagnostic]:
             known["clientPort"].place, "clientPort differs from the client port in server.N"
         )
     if integers.get("electionAlg", 3) != 3:
-        message = "electionAlg is not 3: 3.6 and later do not start, and only 3 is modelled"
-        raise InputError(known["electionAlg"].place, message, "Remove the line.")
+        claim = "{}: 3.6 and later do not start, and only 3 is modelled"
+        raise refusal(known["electionAlg"].place, "electionAlg is not 3", "Remove the line.", claim)
     return [
         *_doubts(server),
         *_ignored_variable(server),
