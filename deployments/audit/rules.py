@@ -3,7 +3,7 @@
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC, UNREACHABLE
 
 RULES = {
-    "input/invalid": "A file is malformed, or has a line on which the server refuses to start.",
+    "input/invalid": "A file is malformed, or has a line that the known releases refuse.",
     "input/unknown": "The files do not determine a value that can decide the result.",
     "input/contradiction": "Nodes disagree on a setting that the model cannot vary by node.",
     "input/misspelt-setting": "A name is a near miss of a deciding setting, which is unset.",

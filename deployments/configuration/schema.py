@@ -8,8 +8,8 @@ from attrs import frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Origin
-from splitbrain.configuration.diagnostics import ContradictionError, Place
-from splitbrain.configuration.settings import Setting, require_variables
+from splitbrain.configuration.diagnostics import ContradictionError, Place, refusal
+from splitbrain.configuration.settings import Setting, require_filled, require_variables
 from splitbrain.spec.releases import EVER, Release
 
 
@@ -53,6 +53,19 @@ class SettingSpec:
     parameter: str = ""
     ignored: str = ""
     partial: bool = False
+
+
+def choice(*words: str) -> Callable[[Setting], str]:
+    """Return the `parse` of a setting that has one of these values in the known releases."""
+
+    def parse(setting: Setting) -> str:
+        require_filled(setting)
+        if setting.text not in words:
+            problem = f"{setting.name} is {setting.text!r}; it should be {' or '.join(words)}"
+            raise refusal(setting.place, problem)
+        return setting.text
+
+    return parse
 
 
 def ignored(reason: str, names: str) -> list[SettingSpec]:

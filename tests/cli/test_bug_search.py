@@ -177,6 +177,12 @@ def test_a_message_leads_to_the_causes_of_its_symptom(command):
     assert {"elasticsearch/never-forms", "network/loopback-listener"} <= {*rules}
 
 
+def test_a_message_that_reports_a_quorum_is_not_said_to_lack_one(command):
+    line = "master not discovered or elected yet, an election requires a node, which is a quorum"
+    assert command("bugs", line) == 0
+    assert "knows no elected master" in command.out and "no majority" not in command.out
+
+
 def test_the_fixed_release_is_not_that_of_the_control(command):
     assert command("bugs", "kafka", "KIP-101") == 0
     assert "KAFKA-1211, fixed in 0.11.0.0" in command.out

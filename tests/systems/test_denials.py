@@ -3,6 +3,7 @@
 import re
 
 import pytest
+import yaml
 from attrs import evolve
 
 from splitbrain.audit.rules import RULES
@@ -15,6 +16,7 @@ from splitbrain.failures.preparation import prepare
 from splitbrain.failures.table import _withdrawn
 from tests.support.places import ROOT
 from tests.support.systems import SYSTEMS, audited, judged, write
+from tests.systems.kafka.deployments import kraft
 from tests.systems.redis_releases import NEWER, findings_of, redis
 
 #: These rules are errors, or explain a counterexample.
@@ -162,3 +164,95 @@ def test_the_snapshot_version_decides_also_without_sentinels(tmp_path, master, r
     rows = audited(write(tmp_path, redis(master, replica, host="a", mount="")))
     assert bool(findings_of(rows, NEWER)) == fails
     assert [judged(row).exit_code for row in rows] == ([20] if fails else [])
+
+
+def kafka(count=1, version="4.1.0", **variables):
+    """Brokers whose internal topics work on one broker, but for these variables."""
+    works = {OFFSETS: 1, f"{TRANSACTIONS}_REPLICATION_FACTOR": 1, f"{TRANSACTIONS}_MIN_ISR": 1}
+    services = kraft(*["broker,controller"] * count, version=version)
+    for service in services.values():
+        given = service["environment"] | works | {"KAFKA_DEFAULT_REPLICATION_FACTOR": 1} | variables
+        service["environment"] = {name: value for name, value in given.items() if value is not None}
+    return {"compose.yml": yaml.dump({"services": services})}
+
+
+def alone(image, **variables):
+    return {
+        "compose.yml": yaml.dump({"services": {"n": {"image": image, "environment": variables}}})
+    }
+
+
+OFFSETS = "KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR"
+TRANSACTIONS = "KAFKA_TRANSACTION_STATE_LOG"
+MANUAL = {"KAFKA_DEFAULT_REPLICATION_FACTOR": 3, "KAFKA_AUTO_CREATE_TOPICS_ENABLE": "false"}
+ONLY_NODE = {"discovery.type": "single-node"}
+ONE_MASTER = "cluster.name: c\ndiscovery.seed_hosts: [a]\ncluster.initial_master_nodes: [a]\n"
+
+
+@pytest.mark.parametrize(
+    ("files", "rule"),
+    [
+        (kafka(), ""),
+        (kafka(**{OFFSETS: None}), "kafka/too-few-brokers"),
+        (kafka(**{OFFSETS: "many"}), "input/unchecked-rule"),
+        (kafka(**{f"{TRANSACTIONS}_REPLICATION_FACTOR": None}), "kafka/too-few-brokers"),
+        (kafka(**MANUAL), "writes/too-few-replicas"),
+        (alone("zookeeper:3.9.4", ZOO_MY_ID=1), ""),
+        (alone("zookeeper:3.9.4", ZOO_MY_ID=2), "zookeeper/standalone"),
+        (alone("elasticsearch:8.15.0", **ONLY_NODE), ""),
+        (
+            alone("elasticsearch:8.15.0", **ONLY_NODE, **{"discovery.seed_hosts": "other"}),
+            "elasticsearch/separate-bootstrap",
+        ),
+        (
+            {
+                "a/elasticsearch.yml": f"{ONE_MASTER}node.name: a\n",
+                "b/elasticsearch.yml": f"{ONE_MASTER}node.name: b\nnode.roles: [data]\n",
+            },
+            "elasticsearch/no-quorum",
+        ),
+    ],
+)
+def test_a_warning_about_availability_decides_a_node_that_is_not_searched(tmp_path, files, rule):
+    (row,) = audited(write(tmp_path, files))
+    judgement = judged(row)
+    assert all(check.spec.single for check in row.checks)
+    assert judgement.verdict == ("undetermined" if rule else "holds")
+    assert rule in judgement.tables[0].answer
+
+
+ZEN = "discovery.zen.minimum_master_nodes: 2\ndiscovery.zen.ping.unicast.hosts: [a, b, c]\n"
+BROKER = "b:\n    image: app\n    environment:\n      KAFKA_ZOOKEEPER_CONNECT: n1:2181"
+SMALL_RECORDS = yaml.dump(
+    {"services": {f"k{n}": {"environment": {"KAFKA_MESSAGE_MAX_BYTES": n << 20}} for n in (1, 2)}}
+)
+LONE_PEER = """\
+eureka.server.enable-self-preservation: true
+eureka.client.service-url.west: http://b:8761/eureka/
+"""
+ENSEMBLE = three(NO_ID.replace("{ZOO_SERVERS", "{ZOO_MY_ID: #, ZOO_SERVERS"))["compose.yml"]
+
+
+@pytest.mark.parametrize(
+    ("files", "rule", "scenario"),
+    [
+        (kafka(3, "3.6.0", **{f"{TRANSACTIONS}_MIN_ISR": 2}), "kafka/internal-topics", "startup"),
+        ({"elasticsearch.yml": f"{ZEN}node.master: yes\n"}, "elasticsearch/version", "startup"),
+        (
+            {"elasticsearch.yml": f"{ZEN}node.local: false\nnode.attr.rack: a\n"},
+            "elasticsearch/version",
+            "startup",
+        ),
+        (kafka(2) | {"compose.override.yml": SMALL_RECORDS}, "settings/nodes-differ", "node-down"),
+        ({"application.yml": LONE_PEER}, "eureka/missing-peer", "startup"),
+        (
+            {"elasticsearch.yml": f"{ZEN}index.number_of_replicas: 0\n"},
+            "elasticsearch/unsafe-setting",
+            "node-down",
+        ),
+        ({"compose.yml": f"{ENSEMBLE}  {BROKER}\n"}, "zookeeper/one-server-used", "node-down"),
+    ],
+)
+def test_a_warning_that_stops_writes_contradicts_availability(tmp_path, files, rule, scenario):
+    warnings = findings_of(audited(write(tmp_path, files)), rule)
+    assert any(denial_of(warning).covers(scenario, "availability") for warning in warnings)

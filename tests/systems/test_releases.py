@@ -1,8 +1,12 @@
 """Facts about releases end at the newest known one."""
 
+import re
+
 import pytest
+import yaml
 
 from splitbrain.audit.digest import cause
+from splitbrain.configuration.diagnostics import INVALID, UNKNOWN
 from splitbrain.configuration.rules.assumptions import denial_of
 from splitbrain.configuration.rules.releases import UNKNOWN_RELEASE
 from tests.failures.scripted import judged
@@ -97,3 +101,53 @@ def test_only_a_cluster_of_valkey_9_has_several_databases(tmp_path, image, name,
     (row,) = audited(write(tmp_path, compose(**nodes)))
     assert row.checks
     assert bool(findings_of([row], "settings/nodes-differ")) == matters
+
+
+def servers(image, **keys):
+    services = {f"n{n}": {"image": image, **keys} for n in (1, 2, 3)}
+    scripts = {"init.js": f"rs.initiate({REPLICA_SET})"} if image.startswith("mongo") else {}
+    return {"compose.yml": yaml.dump({"services": services}), **scripts}
+
+
+REPLICA_SET = {"_id": "rs", "members": [{"_id": n, "host": f"n{n}"} for n in (1, 2, 3)]}
+CLUSTER = "valkey-server --cluster-enabled yes"
+ENSEMBLE = " ".join(f"server.{n}=n{n}:2888:3888:witness;2181" for n in (1, 2, 3))
+#: An image, a known release of it, and the keys that give its servers a value that no release has.
+NEW_VALUES = [
+    ("valkey/valkey", "9.1.0", {"command": f"{CLUSTER} --appendfsync sometimes"}),
+    ("quay.io/coreos/etcd", "v3.6.0", {"command": "etcd --initial-cluster-state=auto"}),
+    ("quay.io/coreos/etcd", "v3.6.0", {"command": "etcd --proxy=auto"}),
+    ("zookeeper", "3.9.4", {"environment": {"ZOO_SERVERS": ENSEMBLE}}),
+    ("mongo", "8.0.4", {"command": "mongod --replSet rs --storageEngine new"}),
+    ("opensearchproject/opensearch", "2.19.0", {"environment": {"discovery.type": "new"}}),
+    ("apache/kafka", "4.1.0", {"environment": {"KAFKA_PROCESS_ROLES": "broker,witness"}}),
+    (
+        "hashicorp/consul",
+        "1.20.0",
+        {"command": "agent -server -bootstrap-expect 3 -hcl performance{raft_multiplier=11}"},
+    ),
+]
+
+
+@pytest.mark.parametrize(("image", "known", "keys"), NEW_VALUES)
+def test_only_a_known_release_is_said_to_refuse_a_value(tmp_path, image, known, keys):
+    for tag, rule in ((known, INVALID), ("latest", INVALID), ("40.1.0", UNKNOWN)):
+        row, *_ = audited(write(tmp_path / tag, servers(f"{image}:{tag}", **keys)))
+        (problem,) = row.problems
+        assert problem.rule == rule and not row.checks
+        assert ("a later one may" in problem.message) == (tag != known)
+        assert tag == known or not re.search("not start|refuses|rejects", problem.message)
+
+
+@pytest.mark.parametrize(
+    ("tag", "option", "is_denied"),
+    [
+        ("40.1.0", "--new-feature yes", True),
+        ("40.1.0", "", False),
+        ("9.1.0", "--new-feature yes", False),
+    ],
+)
+def test_an_unknown_setting_of_a_newer_release_earns_no_pass(tmp_path, tag, option, is_denied):
+    rows = audited(write(tmp_path, servers(f"valkey/valkey:{tag}", command=f"{CLUSTER} {option}")))
+    denials = map(denial_of, findings_of(rows, UNKNOWN_RELEASE))
+    assert any(denial.covers("startup", "split-brain") for denial in denials) == is_denied

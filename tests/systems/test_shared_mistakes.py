@@ -84,11 +84,15 @@ def alone(image, **keys):
 
 CONSUL = "agent -server -bootstrap -encrypt "
 BROKER = {"KAFKA_BROKER_ID": "3", "KAFKA_ADVERTISED_LISTENERS": "PLAINTEXT://n1:9092"}
-ZOOKEEPER = BROKER | {"KAFKA_ZOOKEEPER_CONNECT": "zk:2181"}
+ZOOKEEPER = BROKER | {
+    "KAFKA_ZOOKEEPER_CONNECT": "zk:2181",
+    "KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR": "1",
+    "KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR": "1",
+    "KAFKA_TRANSACTION_STATE_LOG_MIN_ISR": "1",
+}
 ETCD = "quay.io/coreos/etcd:v3.5.17"
 MANUAL = {"KAFKA_DEFAULT_REPLICATION_FACTOR": "3", "KAFKA_AUTO_CREATE_TOPICS_ENABLE": "false"}
 SINGLE_NODES = [
-    ("", alone("confluentinc/cp-kafka:7.6.0", environment=ZOOKEEPER | MANUAL)),
     (
         "writes/too-few-replicas",
         alone(

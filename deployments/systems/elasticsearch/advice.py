@@ -6,6 +6,7 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.assumptions import (
     LOSES_DATA,
+    NO_COPY,
     NO_FAILOVER,
     NO_KNOWN_EFFECT,
     SEVERAL_FIRST_LEADERS,
@@ -24,13 +25,11 @@ from splitbrain.models.systems.elasticsearch.nodes import (
 from splitbrain.traces.wording.scope import amount
 
 _UNSAFE = [
-    Pitfall(
-        name, one_of(value), consequence, "Remove it.", "elasticsearch/unsafe-setting", LOSES_DATA
-    )
-    for name, value, consequence in (
-        ("index.number_of_replicas", "0", "each shard has one copy, which is lost with its node"),
-        ("index.translog.durability", "async", "a crash loses the last acknowledged writes"),
-        ("gateway.type", "none", "a restart of the whole cluster loses all indices"),
+    Pitfall(name, one_of(value), consequence, "Remove it.", "elasticsearch/unsafe-setting", denies)
+    for name, value, consequence, denies in (
+        ("index.number_of_replicas", "0", "a shard is lost with its only node", NO_COPY),
+        ("index.translog.durability", "async", "a crash loses acknowledged writes", LOSES_DATA),
+        ("gateway.type", "none", "a restart of the whole cluster loses all indices", LOSES_DATA),
     )
 ]
 _RECOVERY = ("gateway.recover_after_nodes", "gateway.recover_after_data_nodes")

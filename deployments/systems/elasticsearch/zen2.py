@@ -9,7 +9,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, 
 from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT
 from splitbrain.configuration.rules.quorum import shared_hosts
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.configuration.schema import Value, assumed, derived
+from splitbrain.configuration.schema import Value, assumed, choice, derived
 from splitbrain.configuration.settings import boolean
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.elasticsearch_zen2.topology import format_lists, format_numbers
@@ -52,6 +52,8 @@ def validate(node: Node) -> None:
     if kind and kind.text == "zen" and release(node) >= (9,):
         message = f"{kind.name}: zen was removed in version 9, so the node does not start"
         raise InputError(kind.place, message, "Remove it: multi-node is the default.")
+    if kind and not kind.missing:
+        choice("multi-node", "single-node", "zen")(kind)
     parses_arrays = node.workload.release >= ((3,) if is_opensearch(node) else (8, 2))
     if not parses_arrays:
         for name in (names.INITIAL, names.HOSTS):

@@ -162,7 +162,7 @@ def read_server(node: Node) -> EtcdServer:
                 message = f"initial-cluster has the placeholder {entry}: render the template first"
                 raise UnknownValueError(setting.place, message)
             message = f"entry {len(peers) + 1} of initial-cluster is not NAME=http://HOST:PORT"
-            raise InputError(setting.place, f"{message}: etcd does not start")
+            raise refused(setting.place, message)
         if re.search(_BLANK, url) and any(url in urls for urls in peers.values()):
             url = url.replace("://", f"://{len(peers)}.", 1)  # It stands for another host.
         if url in peers.get(name, ()):

@@ -10,7 +10,7 @@ from splitbrain.configuration.diagnostics import InputError, UnknownValueError, 
 from splitbrain.configuration.formats.registry import PARSERS
 from splitbrain.configuration.formats.tree import load
 from splitbrain.configuration.process import Files
-from splitbrain.configuration.schema import Schema, SettingSpec, ignored
+from splitbrain.configuration.schema import Schema, SettingSpec, choice, ignored
 from splitbrain.configuration.settings import Document, Setting, boolean, integer
 from splitbrain.configuration.sources import Source
 from splitbrain.traces.characters import printable
@@ -59,7 +59,7 @@ SCHEMA = Schema(
         SettingSpec("strict-reconfig-check", _switch, True, partial=True),
         SettingSpec("heartbeat-interval", integer, 100, partial=True),
         SettingSpec("election-timeout", integer, 1000, partial=True),
-        SettingSpec("proxy", default="off"),
+        SettingSpec("proxy", choice("off", "on", "readonly"), "off"),
         SettingSpec("disaster-recovery", boolean, False),
         SettingSpec("disable-prestop", boolean, partial=True),
         *ignored("safety is checked under any timing", "initial-election-tick-advance raft-*"),

@@ -113,7 +113,7 @@ def _intended_peer_runs_alone(server: EurekaServer) -> Iterator[Diagnostic]:
     if used and re.fullmatch(r"(?:peer|replica)[-_]?\d+", name := server.node.workload.name):
         message = f"{name} lists only itself, so it copies its registrations nowhere"
         fix = "List all other servers."
-        yield Diagnostic("eureka/missing-peer", "warning", server.place, message, fix, denies=APART)
+        yield Diagnostic("eureka/missing-peer", "warning", server.place, message, fix)
 
 
 def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:

@@ -10,7 +10,7 @@ from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.runner import run
 from splitbrain.models.systems.kafka.facts import KafkaFacts
 from splitbrain.models.systems.kafka.fragments import CONNECT
-from splitbrain.models.systems.kafka.settings import INTERNAL_FACTORS, MIN_ISR, find, number
+from splitbrain.models.systems.kafka.settings import INTERNAL_FACTORS, MIN_ISR, SCHEMA, find, number
 
 #: The feature that needs each topic, its first release, and its minimum ISR with the default.
 _TOPICS = (
@@ -60,6 +60,7 @@ def _internal_topic_lacks_replicas(
         message = f"{isr_text} and {text}, so one failed broker stops {users}"
         yield _finding(isr_place, message, "Use 3 replicas and a minimum of 2.")
     require_known(find(node, name))
+    SCHEMA.value(node, name)  # It raises for a value that is no number of replicas.
     # The topics' own check needs the minimum ISR too, and takes it from `--set` if it is unknown.
     if isr_name != MIN_ISR:
         require_known(find(node, isr_name))

@@ -151,10 +151,8 @@ SCHEMA = Schema(
         SettingSpec(ROLES, _roles, (), partial=True),
         *(SettingSpec(n, _list, (), partial=True) for n in (BOOTSTRAP, LOG_DIRS, METADATA_DIR)),
         SettingSpec(LOG_DIR, _list, ("/tmp/kafka-logs",), partial=True),
-        *(
-            SettingSpec(name, partial=True)
-            for name in (VOTERS, ZOOKEEPER, MIGRATION, RACK, PROTOCOL, *INTERNAL_FACTORS)
-        ),
+        *(SettingSpec(name, _positive, partial=True) for name in INTERNAL_FACTORS),
+        *(SettingSpec(n, partial=True) for n in (VOTERS, ZOOKEEPER, MIGRATION, RACK, PROTOCOL)),
         *ignored(
             "topics that are created without a factor get the default either way", AUTO_CREATE
         ),

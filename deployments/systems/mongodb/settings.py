@@ -8,7 +8,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.formats.registry import PARSERS
 from splitbrain.configuration.process import Files
-from splitbrain.configuration.schema import Schema, SettingSpec, ignored
+from splitbrain.configuration.schema import Schema, SettingSpec, choice, ignored
 from splitbrain.configuration.settings import Document, Setting, boolean
 from splitbrain.configuration.sources import Source
 
@@ -19,6 +19,7 @@ ENGINE = "storage.engine"
 JOURNAL = "storage.journal.enabled"
 ROLE = "sharding.clusterRole"
 MAJORITY_READS = "replication.enableMajorityReadConcern enableMajorityReadConcern"
+_ENGINES = ("wiredTiger", "mmapv1", "rocksdb", "inMemory", "ephemeralForTest")
 
 
 def _cluster_role(setting: Setting) -> str:
@@ -33,7 +34,7 @@ SCHEMA = Schema(
         SettingSpec(SET, aliases=("replSet", "replication.replSet"), partial=True),
         SettingSpec(PORT, aliases=("port",), partial=True),
         SettingSpec(PATH, default="/data/db", aliases=("dbpath",), partial=True),
-        SettingSpec(ENGINE, default="wiredTiger", aliases=("storageEngine",)),
+        SettingSpec(ENGINE, choice(*_ENGINES), "wiredTiger", aliases=("storageEngine",)),
         SettingSpec(
             JOURNAL,
             lambda s: boolean(s) != (s.name == "nojournal"),

@@ -31,7 +31,11 @@ UNCLEAN = "enableElectUncleanMaster"
 EMBEDDED = "enableControllerInNamesrv"
 
 _REFERENCE = re.compile(r"\$\{([^${}]+)\}")
-_ENUMS = {ROLE: ("ASYNC_MASTER", "SYNC_MASTER", "SLAVE"), FLUSH: ("ASYNC_FLUSH", "SYNC_FLUSH")}
+_ENUMS = {
+    ROLE: ("ASYNC_MASTER", "SYNC_MASTER", "SLAVE"),
+    FLUSH: ("ASYNC_FLUSH", "SYNC_FLUSH"),
+    "controllerType": ("DLedger", "jRaft"),
+}
 _BOOLEAN = "(?i:true|false)"
 _INTEGER = "[+-]?[0-9]{1,9}"
 

@@ -3,7 +3,7 @@
 from splitbrain.configuration.rules.assumptions import (
     APART,
     BUGGY,
-    NOT_A_QUESTION,
+    NO_FAILOVER,
     SEARCHED,
     SEARCHED_LOSS,
     SEVERAL_FIRST_LEADERS,
@@ -19,6 +19,6 @@ _RULES = {
     SEARCHED: """
         zookeeper/weights zookeeper/different-lists zookeeper/missing-server zookeeper/observers""",
     SEARCHED_LOSS: "zookeeper/ephemeral-storage",
-    NOT_A_QUESTION: "zookeeper/one-server-used",
+    NO_FAILOVER: "zookeeper/one-server-used",
 }
 DENIALS = by_rule(_RULES)

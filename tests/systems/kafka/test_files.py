@@ -67,7 +67,7 @@ REJECTED = {
 }
 #: Voters, kraft.version and warnings.
 QUORUMS = {
-    "bootstrap.properties": (3, 0, set()),
+    "bootstrap.properties": (3, 0, {"kraft/dynamic-quorum"}),
     "compose.yml": (1, 0, {NO_VOLUME}),
     "five.properties": (5, 0, {"quorum/shared-host"}),
     "migration.properties": (3, 0, set()),
