@@ -27,7 +27,7 @@ from splitbrain.traces.wording.scope import amount
 _UNSAFE = [
     Pitfall(name, one_of(value), consequence, "Remove it.", "elasticsearch/unsafe-setting", denies)
     for name, value, consequence, denies in (
-        ("index.number_of_replicas", "0", "a shard is lost with its only node", NO_COPY),
+        ("index.number_of_replicas", "0", "a shard's one copy is lost with its node", NO_COPY),
         ("index.translog.durability", "async", "a crash loses acknowledged writes", LOSES_DATA),
         ("gateway.type", "none", "a restart of the whole cluster loses all indices", LOSES_DATA),
     )
