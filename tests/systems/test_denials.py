@@ -226,6 +226,7 @@ BROKER = "b:\n    image: app\n    environment:\n      KAFKA_ZOOKEEPER_CONNECT: n
 SMALL_RECORDS = yaml.dump(
     {"services": {f"k{n}": {"environment": {"KAFKA_MESSAGE_MAX_BYTES": n << 20}} for n in (1, 2)}}
 )
+CONNECT = "bootstrap.servers=k1:9092\noffset.storage.replication.factor=1\n"
 LONE_PEER = """\
 eureka.server.enable-self-preservation: true
 eureka.client.service-url.west: http://b:8761/eureka/
@@ -244,6 +245,11 @@ ENSEMBLE = three(NO_ID.replace("{ZOO_SERVERS", "{ZOO_MY_ID: #, ZOO_SERVERS"))["c
             "startup",
         ),
         (kafka(2) | {"compose.override.yml": SMALL_RECORDS}, "settings/nodes-differ", "node-down"),
+        (
+            kafka(3, "3.6.0", **{OFFSETS: 3}) | {"connect.properties": CONNECT},
+            "kafka/internal-topics",
+            "startup",
+        ),
         ({"application.yml": LONE_PEER}, "eureka/missing-peer", "startup"),
         (
             {"elasticsearch.yml": f"{ZEN}index.number_of_replicas: 0\n"},

@@ -74,7 +74,8 @@ def _ways(node: Node, cluster: KafkaFacts) -> Iterator[tuple[Setting, str]]:
             # Of the images' start scripts, only Bitnami's passes voters, and only since Kafka 4.
             is_bitnami = "bitnami" in process.image.text and node.workload.release >= (4,)
             voters = process.variable("KAFKA_INITIAL_CONTROLLERS")
-            if is_bitnami and voters and process.variable("KAFKA_CFG_PROCESS_ROLES"):
+            roles = process.variable("KAFKA_CFG_PROCESS_ROLES", "KAFKA_PROCESS_ROLES")
+            if is_bitnami and voters and roles:
                 yield voters, ""
             return
         own = process.restart(None) if process.restart else ()

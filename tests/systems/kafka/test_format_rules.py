@@ -89,6 +89,7 @@ def test_a_controller_that_lists_no_peers(tmp_path):
         ("4.0.0", VOTERS.rpartition(",")[0], {RULE}),
         ("4.0.0", VOTERS.replace("3@", "4@"), {RULE, "identity/wrong-id"}),
         ("4.0.0", f"{VOTERS},4@k4:9093", {RULE}),
+        ("4.0.0", f"{VOTERS},4@10.0.0.4:9093:{'4' * 22}", {RULE}),
         ("4.0.0", VOTERS.replace("k3", "k9"), {"network/unknown-peer"}),
     ],
 )
@@ -97,6 +98,15 @@ def test_the_initial_controllers_of_bitnami(tmp_path, version, voters, expected)
     services = containers(f"bitnami/kafka:{version}", "KAFKA_CFG_", extra)
     found = denying(compose(tmp_path, services))
     assert found - {"kafka/internal-topics"} == expected
+
+
+def test_bitnami_takes_the_roles_for_formatting_from_its_variables(tmp_path):
+    services = containers("bitnami/kafka:4.0.0")
+    for name, service in services.items():
+        service["environment"] = {"KAFKA_CLUSTER_ID": "ID", "KAFKA_INITIAL_CONTROLLERS": VOTERS}
+        service["volumes"] = [f"./{name}:/bitnami/kafka/config"]
+    files = {f"k{n}/server.properties": properties(n) for n in (1, 2, 3)}
+    assert denying(compose(tmp_path, services, files)) == {RULE}
 
 
 @pytest.mark.parametrize(
