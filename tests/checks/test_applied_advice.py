@@ -157,14 +157,15 @@ def test_no_limit_is_printed_for_a_field_that_may_be_none(draft, command):
 
 @pytest.mark.release
 @pytest.mark.parametrize("decorator", [*WHOLE_RUNS, "eventually"])
-def test_the_printed_guard_gives_a_verdict_and_passes_lint(draft, command, decorator):
+def test_a_goal_of_whole_runs_gets_a_limit_and_no_guard(draft, command, decorator):
     draft.write(decorator)
     assert draft.check() == 20
-    assert "assumes that the algorithm stops there" in command.out
+    assert "can leave goal without a verdict" in command.out
     assert ("--search hunt" in command.out) == (decorator == "at_rest")
-    assert draft.printed_code().startswith(f"{GUARD} and ")
-    draft.edit({GUARD: draft.printed_code()})
-    assert draft.check() == 0
+    draft.edit({GUARD: f"{GUARD}, {draft.printed_code()}"})
+    draft.check()
+    assert re.search(r"searched \d+ distinct states, complete", command.out)
+    assert "longer runs: the model limits ping" in command.out
     assert command("lint", draft.path) == 0
 
 
@@ -172,8 +173,9 @@ def test_a_field_that_a_handler_raises_shares_the_bound_of_the_timer(draft, comm
     draft.write("eventually_always", {"heard=1": "heard=s.heard + 1"})
     assert draft.check("--timing=synchronous") == 20
     assert "heard and sent still grew" in command.out
-    draft.edit({GUARD: draft.printed_code()})
-    assert draft.check() == 0
+    draft.edit({GUARD: f"{GUARD}, {draft.printed_code()}"})
+    draft.check()
+    assert re.search(r"searched \d+ distinct states, complete", command.out)
 
 
 def test_recoverability_gets_a_limit(draft):
@@ -240,41 +242,43 @@ def test_no_depth_is_offered_for_recoverability(draft, command):
 # -- a bound leaves a goal open ----------------------------------------------------------------------
 
 
-@pytest.mark.release
 @pytest.mark.parametrize("decorator", [*WHOLE_RUNS, "eventually"])
-def test_a_limit_that_prevents_a_verdict_becomes_a_guard(draft, command, decorator):
+def test_a_limit_that_prevents_a_verdict_is_shown_in_a_run(draft, command, decorator):
     draft.write(decorator, {GUARD: LIMITED})
-    with pytest.raises(AssertionError, match=GUARDED):
+    with pytest.raises(AssertionError, match="a run to the bound of ping: 2 steps"):
         draft.assert_holds()
     assert draft.check() == (21 if decorator == "at_rest" else 20)
-    assert "assumes that the algorithm stops there" in command.out
-    draft.edit({LIMITED: draft.printed_code()})
-    assert draft.check() == 0
+    assert re.search(
+        r"a run to the bound of ping: 2 steps(.|\n)*n1 ping(.|\n)*n2 Ping", command.out
+    )
+    assert "when=" not in command.out
 
 
-def test_a_limit_with_another_parameter_is_not_quoted(draft, command):
-    draft.write("eventually", {GUARD: f"{GUARD}, limit=lambda node: node.sent < 1"})
-    assert draft.check() == 20
-    assert "Move the condition in the limit= of the timer ping into its when=." in command.out
-
-
-def test_a_suspected_trap_is_decided_by_a_guard(draft):
+def test_a_suspected_trap_gets_a_higher_limit_and_no_guard(draft, command):
     draft.write("recoverable", {GUARD: LIMITED, "heard > 0": "heard == 0"})
     assert draft.check() == 20
-    draft.edit({LIMITED: draft.printed_code()})
-    assert draft.check() == 13
+    assert "raise the limit= of ping" in command.out
+    assert "when=" not in command.out
 
 
-@pytest.mark.parametrize(
-    ("decorator", "keyword"), [("eventually", "when"), ("recoverable", "limit")]
-)
-def test_a_state_constraint_that_prevents_a_verdict_is_replaced(draft, command, decorator, keyword):
-    draft.write(decorator)
-    draft.add_method("@bound\n    def few(self, views): return views[0].sent < 2")
+FEW = "@bound\n    def few(self, views): return views[0].sent < 2"
+
+
+def test_a_state_constraint_that_hides_recoverability_becomes_a_limit(draft, command):
+    draft.write("recoverable")
+    draft.add_method(FEW)
     assert draft.check() == 20
-    assert f"Remove the @bound few, and stop the timers with {keyword}=" in command.out
-    draft.edit({"@bound": "", GUARD: f"{keyword}=lambda s: s.sent < 2"})
+    assert "Remove the @bound few, and stop the timers with limit=" in command.out
+    draft.edit({"@bound": "", GUARD: "limit=lambda s: s.sent < 2"})
     assert draft.check() == 0
+
+
+def test_a_state_constraint_that_prevents_a_verdict_is_shown_in_a_run(draft, command):
+    draft.write("eventually")
+    draft.add_method(FEW)
+    assert draft.check() == 20
+    assert "a run to the bound of few" in command.out
+    assert "when=" not in command.out
 
 
 # -- outages ---------------------------------------------------------------------------------------
@@ -337,7 +341,7 @@ def test_the_goal_must_be_met_in_every_initial_state(draft, command, starts, is_
     ("edits", "advice"),
     [
         ({GUARD: GUARDED}, "Goals during an outage"),
-        ({GUARD: LIMITED}, GUARDED),
+        ({GUARD: LIMITED}, "a run to the bound of ping"),
         ({GUARD: GUARDED, **ALWAYS_TRUE}, "use @eventually_always"),
     ],
 )

@@ -1,10 +1,11 @@
-"""A goal does not hold if only a crashed node meets it, and its view cannot show the crash."""
+"""A property does not hold if it depends on what a crashed node shows, and cannot tell the crash."""
 
 import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks import crashed_nodes
+from splitbrain.properties.views.leaders import LeaderView
 from tests.support.clock import Clock
 from tests.support.counting import engines
 
@@ -183,7 +184,7 @@ def test_a_goal_that_does_not_depend_on_the_crashed_node_holds():
 
 @pytest.mark.ci
 def test_an_exempt_outage_needs_no_running_node():
-    sb.check(standby(sb.at_rest(holds="with-all-nodes")(has_leader))).assert_holds()
+    sb.check(standby(sb.at_rest(holds="with-all-nodes")(has_leader)), restarts=1).assert_holds()
 
 
 @pytest.mark.ci
@@ -192,8 +193,79 @@ def test_the_field_up_decides_it():
         return has_leader([node for node in nodes if node.up])
 
     assert sb.check(standby(sb.at_rest(has_running_leader), node=ShownNode)).verdict == "violated"
-    # The author has chosen to count a crashed node, as for what its disk has.
-    sb.check(standby(sb.at_rest(has_leader), node=ShownNode)).assert_holds()
+    assert sb.check(standby(sb.at_rest(has_leader), node=ShownNode)).verdict == "undetermined"
+    sb.check(standby(sb.at_rest(has_leader), node=ShownNode, fails_over=True)).assert_holds()
+
+
+def explains_with_up(nodes):
+    return has_leader(nodes) or f"no leader among {[node.id for node in nodes if node.up]}"
+
+
+def reads_other_faults(nodes, world):
+    return bool(world.cut) or has_leader(nodes)
+
+
+@pytest.mark.parametrize("goal", [has_leader, explains_with_up, reads_other_faults])
+def test_the_field_of_a_standard_view_must_be_read(goal):
+    class Standard(type(standby(sb.at_rest(goal)))):
+        def view(self, s):
+            return LeaderView(id=s.id, leads=s.leads)
+
+    (result,) = sb.check(Standard()).report.results
+    assert result.verdict == "undetermined"
+    assert "shows: test `up` wherever" in result.reason
+
+
+@frozen
+class Server:
+    id: sb.Id
+    role: str
+    has_looked: bool = False
+    up: bool = True
+
+
+def test_the_role_of_one_of_two_nodes_is_not_taken_for_its_disk():
+    @sb.at_rest
+    def has_primary(nodes):
+        return any(node.role == "primary" for node in nodes)
+
+    class Pair(sb.Protocol):
+        properties = (has_primary,)
+
+        def initial(self, id):
+            return Server(id, "primary" if id.number == 1 else "standby")
+
+        @sb.timeout
+        def look(self, s):
+            return sb.Outcome(evolve(s, has_looked=True))
+
+    assert sb.check(Pair(nodes=2), crashes=1).verdict == "undetermined"
+
+
+@frozen
+class Stored:
+    id: sb.Id
+    has_started: bool = sb.durable(False)
+    leads: bool = sb.durable(False)
+    up: bool = True
+
+
+@pytest.mark.parametrize(("is_standard", "verdict"), [(False, "holds"), (True, "undetermined")])
+def test_a_goal_may_count_a_disk_but_not_the_office_of_a_standard_view(is_standard, verdict):
+    class Storing(sb.Protocol):
+        properties = (sb.at_rest(has_leader),)
+
+        def initial(self, id):
+            return Stored(id, leads=id.number == 1)
+
+        def view(self, s):
+            return LeaderView(id=s.id, leads=s.leads) if is_standard else s
+
+        @sb.timeout
+        def start(self, s):
+            return sb.Outcome(evolve(s, has_started=True))
+
+    assert sb.check(Storing(), crashes=1).verdict == verdict
 
 
 def test_an_unfinished_second_search_is_no_pass(monkeypatch):

@@ -339,10 +339,10 @@ def test_a_fix_that_only_postpones_the_violation_gets_no_credit(kind, next_tries
 
         @sb.timeout(when=lambda s: not s.leads, limit=lambda s: s.tries < 3)
         def retry(self, s):
-            for tries in next_tries(s.tries, self.most):
-                yield sb.Outcome(
-                    evolve(s, leads=True) if tries == "wins" else evolve(s, tries=tries)
-                )
+            return [
+                sb.Outcome(evolve(s, leads=True) if tries == "wins" else evolve(s, tries=tries))
+                for tries in next_tries(s.tries, self.most)
+            ]
 
     trace = check(Retrying(nodes=1), compare=Retrying(nodes=1, most=3)).traces["someone_leads"]
     assert not trace.explanation.comparison.failure

@@ -441,3 +441,102 @@ def test_a_second_copy_is_noticed_if_only_a_renaming_of_it_was_delivered():
     job_for(dropped.local, first)
     assert not second_copies_can_matter(system, ())
     assert second_copies_can_matter(system, [swap])
+
+
+@frozen
+class Commit:
+    pass
+
+
+@frozen
+class Follower:
+    id: sb.Id
+    has_job: bool = False
+    has_applied: bool = False
+
+
+def all_apply(nodes):
+    return all(node.has_applied for node in nodes)
+
+
+@frozen
+class Overtaking(sb.Protocol):
+    """n1 sends a job and its commit, which may arrive first."""
+
+    nodes: int = 2
+    #: What becomes of an early commit.
+    early: str = "ignored"
+
+    environment = sb.Environment(network="set")
+
+    def initial(self, id):
+        return Follower(id)
+
+    @sb.timeout(when=lambda s: s.id == N1 and not s.has_job)
+    def write(self, s):
+        return sb.Outcome(Follower(N1, True, True), [sb.Send(N2, Job()), sb.Send(N2, Commit())])
+
+    @sb.timeout(when=lambda self, s: self.early == "resent" and s.id == N1 and s.has_job)
+    def resend(self, s):
+        return sb.Outcome(s, [sb.Send(N2, Commit())])
+
+    @sb.upon(Job)
+    def store(self, s, msg):
+        return sb.Outcome(evolve(s, has_job=True))
+
+    @sb.upon(Commit)
+    def apply(self, s, msg):
+        if s.has_job:
+            return sb.Outcome(evolve(s, has_applied=True))
+        rejection = [sb.Send(N1, Lost())] if self.early == "rejected" else []
+        return () if self.early == "kept" else sb.Outcome(s, rejection)
+
+    @sb.upon(Lost)
+    def note(self, s, msg):
+        return sb.Outcome(s)
+
+
+def overtaking(kind, early):
+    class Checked(Overtaking):
+        properties = (kind(all_apply),)
+
+    return Checked(early=early)
+
+
+@pytest.mark.parametrize("engine", ["reference", "table"])
+@pytest.mark.parametrize("kind", [sb.at_rest, sb.recoverable, sb.eventually])
+@pytest.mark.parametrize(
+    ("early", "verdict"),
+    [("ignored", "violated"), ("rejected", "violated"), ("kept", "holds"), ("resent", "holds")],
+)
+def test_a_message_that_has_arrived_early_is_not_sent_again(engine, kind, early, verdict):
+    assert sb.check(overtaking(kind, early), engine=engine).verdict == verdict
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    "options",
+    [{"reduce": True}, {"partitions": 1, "links": "lossy"}, {"timing": "synchronous"}],
+)
+def test_no_option_brings_an_early_message_again(options):
+    assert sb.check(overtaking(sb.at_rest, "ignored"), **options).verdict == "violated"
+
+
+@pytest.mark.parametrize("kind", [sb.at_rest, sb.eventually])
+def test_no_second_search_follows_if_an_early_message_is_kept(second_searches, kind):
+    sb.check(overtaking(kind, "kept")).assert_holds()
+    assert not second_searches
+
+
+@frozen
+class Applying(Overtaking):
+    properties = (sb.at_rest(all_apply),)
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("suffix", [".trace", ".itf.json"])
+def test_a_run_with_an_ignored_last_copy_replays(command, tmp_path, suffix):
+    model = f"{__file__}:Applying"
+    run = tmp_path / f"run{suffix}"
+    assert command("check", model, "--out", run) == 12
+    assert command("replay", run, "--model", model) == 0

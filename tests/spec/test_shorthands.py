@@ -91,15 +91,17 @@ def test_functions_as_reply_and_select():
     assert simulation.local("n1").heard == {sb.Id("n", 2): Hello(sb.Id("n", 2))}
 
 
-def test_a_generator_cannot_lose_a_returned_outcome():
+def test_a_handler_may_not_yield():
     @frozen
-    class Mixed(Gossip):
+    class Stepwise(Gossip):
         def speak(self, s):
             yield sb.Outcome(s)
-            return sb.Outcome(replace(s, spoke=True))
+            yield sb.Outcome(replace(s, spoke=True))
 
-    with pytest.raises(ModelError, match="both yields and returns"):
-        sb.Simulation(Mixed()).timeout("n1")
+    with pytest.raises(
+        ModelError, match=r"shorthands.py:\d+: Stepwise.speak yields, but a handler"
+    ):
+        sb.check(Stepwise())
 
 
 def test_a_property_is_not_taken_for_another_of_its_name():
@@ -128,14 +130,18 @@ def test_an_outcome_keeps_the_messages_that_its_lists_had():
     assert outcome.sends == (sb.Send(n2, Hello(n1)),)
 
 
-def test_a_generator_must_say_what_becomes_of_a_message():
-    @frozen
-    class Silent(Gossip):
-        def hear(self, s, msg, src):
-            if s.spoke:
-                yield sb.Outcome(s)
+def test_a_handler_may_not_return_the_generator_of_a_helper():
+    def get_and_put(s):
+        yield sb.Outcome(s)
+        yield sb.Outcome(replace(s, spoke=True))
 
-    assert "yielded nothing" in sb.check(Silent(nodes=2)).report.exploration.failure.message
+    @frozen
+    class Delegating(Gossip):
+        def speak(self, s):
+            return get_and_put(s)
+
+    failure = sb.check(Delegating(nodes=2)).report.exploration.failure
+    assert "returns the generator get_and_put, but a handler is one atomic step" in failure.message
 
 
 def test_each_poll_keeps_its_own_reply_function():

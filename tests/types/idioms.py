@@ -167,7 +167,7 @@ class Election(sb.Protocol[Node]):
 
     @sb.upon(sb.Restart)
     def recover(self, s: Node) -> Iterator[Outcome]:
-        yield Outcome(s)
+        return (Outcome(each) for each in [s])
 
 
 @frozen
