@@ -164,3 +164,11 @@ def test_lazy_names_are_listed_before_their_use_and_without_extras():
         "inspect.getmembers(splitbrain)"
     )
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
+
+
+def test_the_eager_imports_of_other_packages_load_no_extra():
+    """Many scientific packages read EAGER_IMPORT, so users set it for their sake."""
+    program = "import sys, splitbrain; print(*sys.modules)"
+    environment = os.environ | {"EAGER_IMPORT": "1"}
+    modules = subprocess.check_output([sys.executable, "-c", program], env=environment, text=True)
+    assert [name for name in modules.split() if name.startswith("splitbrain.")] == []
