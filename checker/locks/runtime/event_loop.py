@@ -1,7 +1,7 @@
 """An asyncio event loop on simulated time and sockets."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from types import FrameType
 from typing import Any
@@ -14,7 +14,7 @@ from splitbrain.locks.runtime import guards, sockets
 from splitbrain.locks.runtime.exceptions import DEFECTS
 from splitbrain.locks.runtime.hashing import with_repeatable_hash
 from splitbrain.locks.runtime.process import Process
-from splitbrain.locks.runtime.strands import MAX_UNWINDS
+from splitbrain.locks.runtime.unwinding import MAX_UNWINDS
 
 _READ_BYTES = 1 << 20
 
@@ -75,14 +75,32 @@ class EventLoop(asyncio.BaseEventLoop):
         tasks = [task for task in self._tasks if not task.done() and task._fut_waiter is None]
         return [frame for task in tasks for frame in task.get_stack()]
 
+    def suspended_frames(self) -> Iterator[FrameType]:
+        """The frames of all unfinished tasks."""
+        for task in self._tasks:
+            awaited = task.get_coro()
+            while frame := getattr(awaited, "cr_frame", None):
+                yield frame
+                awaited = awaited.cr_await
+
     def discard_tasks(self) -> None:
-        """End all coroutines, which the garbage collector would resume outside the sandbox."""
+        """End all coroutines, which the garbage collector would resume outside the sandbox.
+
+        Call this in a thread of its own. A coroutine runs as a task of this loop, because otherwise
+        its next wait would raise at once, and a handler could retry it for ever.
+        """
+        self._closed = False
+        asyncio._set_running_loop(self)
         for task in self._tasks:
             with UndoScope(), suppress(Exception, GreenletExit, asyncio.CancelledError):
                 # Their cleanup creates coroutines that are never awaited.
                 catch_warnings(action="ignore")
-                for _ in range(MAX_UNWINDS):
-                    task.get_coro().throw(GreenletExit())
+                asyncio._enter_task(self, task)
+                try:
+                    for _ in range(MAX_UNWINDS):
+                        task.get_coro().throw(GreenletExit())
+                finally:
+                    asyncio._leave_task(self, task)
 
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         if current() is self._process and "handle" in context:

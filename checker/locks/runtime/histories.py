@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from splitbrain.errors import ModelError
+from splitbrain.host.undo import set_attribute
 from splitbrain.locks.rules import SEPARATE_MACHINES
 from splitbrain.locks.runtime.calls import Input, Observation, SessionId
 from splitbrain.locks.runtime.event_loop import run_main
@@ -33,7 +34,15 @@ MAX_UNCOLLECTED_WITH_SESSIONS = 500
 class History:
     """A list of inputs, as a node of a tree, and the observation after the last one."""
 
-    __slots__ = ("children", "digest", "identity", "last_input", "observation", "parent")
+    __slots__ = (
+        "children",
+        "digest",
+        "identity",
+        "last_input",
+        "observation",
+        "parent",
+        "start_ms",
+    )
 
     def __init__(
         self, identity: Identity, parent: History | None, last: Input, observation: Observation
@@ -44,6 +53,8 @@ class History:
         self.observation = observation
         self.digest: int = stable_hash((parent.digest if parent else identity, *last))
         self.children: dict[Input, History] = {}
+        #: The time of the first input.
+        self.start_ms: int = parent.start_ms if parent and parent.parent else last.now_ms
 
     def __repr__(self) -> str:
         return f"History({self.digest:x})"
@@ -54,6 +65,9 @@ class _Suspended(threading.local):
 
     def __init__(self) -> None:
         self.processes: dict[History, Process] = {}
+        #: Those that have no history, and whether they outlive the current search.
+        self.unrecorded: list[Process] = []
+        self.keeps_unrecorded = False
 
 
 _suspended = _Suspended()
@@ -64,8 +78,16 @@ def close_processes(keep: int = 0) -> None:
     processes = _suspended.processes
     while len(processes) > keep:
         processes.pop(next(iter(processes))).close()
-    if not keep:
-        garbage.finish()
+    if keep:
+        return
+    while _suspended.unrecorded and not _suspended.keeps_unrecorded:
+        _suspended.unrecorded.pop().close()
+    garbage.finish()
+
+
+def keep_unrecorded() -> None:
+    """Let `close_processes` spare the processes without a history, until the enclosing scope ends."""
+    set_attribute(_suspended, "keeps_unrecorded", True)
 
 
 class InputTree:
@@ -100,6 +122,12 @@ class InputTree:
             child = self._extend(history, given)
             history.children[given] = child
         return child
+
+    def start_unrecorded(self, identity: Identity) -> Process:
+        """A process for a run that is too long to keep. `close_processes` ends it."""
+        process = self._start(identity)
+        _suspended.unrecorded.append(process)
+        return process
 
     def confirm(self, history: History) -> None:
         """Repeat a history. Raises ModelError if the code acts differently or uses a real clock."""

@@ -30,6 +30,7 @@ from splitbrain.locks.runtime.sessions import Sessions
 from splitbrain.locks.runtime.sites import Site, Sites, stable_hash
 from splitbrain.locks.runtime.step_output import OpenCall, StepOutput
 from splitbrain.locks.runtime.strands import Strand, never
+from splitbrain.locks.runtime.unwinding import end_loops
 from splitbrain.locks.units import NEVER, UNIX_START_SECONDS, to_ms
 
 #: More switches between threads in one step count as an endless loop.
@@ -88,7 +89,7 @@ class Process(Isolation):
         self._thread_count = 0
         self._open_calls: dict[int, OpenCall] = {}
         self._has_exited = False
-        self._is_closed = False
+        self.is_closed = False
         #: The error in which the current step will end.
         self.refusal: Exception | None = None
         self._failed_lookups: list[tuple[AttributeError, ModelError]] = []
@@ -117,11 +118,14 @@ class Process(Isolation):
     @restoring
     def close(self) -> None:
         """Unwind all threads and tasks, so that their `finally` blocks run inside the sandbox."""
-        self._is_closed = True
+        self.is_closed = True
         # Discarded tasks leave coroutines that were never awaited.
         catch_warnings(action="ignore")
         self.enter()
         try:
+            frames = [frame for each in self._strands for frame, _ in each.suspended_stack()]
+            frames += [frame for loop in self.loops for frame in loop.suspended_frames()]
+            end_loops(frames)
             for strand in list(self._strands):
                 strand.unwind()
             for loop in self.loops:
@@ -221,7 +225,7 @@ class Process(Isolation):
 
     def wait(self, condition: Callable[[], object], seconds: float | None = None) -> bool:
         """Suspend the thread until a condition is true or a time has passed. Returns the condition."""
-        if self._is_closed and not isinstance(getcurrent(), Strand):
+        if self.is_closed and not isinstance(getcurrent(), Strand):
             # The garbage collector is running a finaliser of a discarded process.
             raise RunEndedError
         strand = self.strand

@@ -11,9 +11,7 @@ from greenlet import getcurrent, greenlet
 
 from splitbrain.host.undo import UndoScope, on_exit, set_profile
 from splitbrain.locks.runtime.sites import Site
-
-#: How often a discarded thread or task may catch the exception that ends it.
-MAX_UNWINDS = 20
+from splitbrain.locks.runtime.unwinding import MAX_UNWINDS
 
 # The greenlets that refuse to end. Freeing one would resume it outside the sandbox.
 _unfinished: list[Strand] = []
