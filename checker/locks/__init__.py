@@ -18,6 +18,8 @@ rules of the release that wrote it (`Harness.locks`), which `rules.py` names.
   give up or run once (`habits.py`), the polls that may be skipped (`polling.py`), and how long a
   holder may go on after a failed query (`wind_down.py`). They also show when a lease ends
   (`succession.py`), and whether the code rounds its timestamps (`rounding.py`).
+- `skipped_polls.py` tests each wait in which the search has skipped polls, and `long_jobs.py` the
+  jobs that outlast the horizon.
 - `long_waits.py` explains a wait without a deadline, and `intent.py` has the declarations without
   which a cell is undetermined.
 - `faults.py` lists the rows of the table, and `deepening.py` searches them with rising bounds.

@@ -4,6 +4,7 @@ from bisect import bisect_left
 from typing import NamedTuple
 
 from splitbrain.locks.habits import learn_habits
+from splitbrain.locks.long_jobs import LongRun, follow_jobs
 from splitbrain.locks.program import Program
 from splitbrain.locks.rounding import with_further_beginnings
 from splitbrain.locks.rules import HIDDEN_EXPIRIES, LATE_IN_A_SECOND, LEARNED_HABITS, LONG_TRIALS
@@ -39,6 +40,8 @@ class Calibration(NamedTuple):
     habits: Habits
     #: The errors that were logged, and the requests that were rejected, in runs of one contender.
     complaints: tuple[str, ...]
+    #: Why the horizon is too short for a pass; "" if it is not.
+    doubt: str
 
 
 class _Observations(NamedTuple):
@@ -116,7 +119,12 @@ def calibrate(
         habits = habits._replace(hidden_leases_ms=exact_ms)
     if able and LATE_IN_A_SECOND.is_in(program.rules):
         habits = with_further_beginnings(habits, successions)
-    return Calibration(timing, origin, never_held, habits, complaints)
+    long_run = LongRun()
+    if able and seconds is None:
+        # This continues the trials, so it comes last.
+        long_run = follow_jobs(solos[able[0]], together, timing)
+    habits = habits._replace(long_run_ms=long_run.violation_ms)
+    return Calibration(timing, origin, never_held, habits, complaints, long_run.doubt)
 
 
 def _shows_expiry(program: Program, seen: _Observations) -> bool:

@@ -171,6 +171,8 @@ class Choices:
                 # Only simultaneous calls race, which a random sleep at the start would prevent.
                 if state.races != 0 and len(set(self._habits.startup_ms.values())) > 1:
                     yield Choice(LockSteps.begin, (late, skews_ms, True, begin_ms))
+        if self._habits.long_run_ms:
+            yield Choice(LockSteps.begin_long_run, ())
 
     def _preview(self, state: LockState, index: int, given: Input) -> Observation:
         history = state.contenders[index].history
@@ -292,6 +294,8 @@ class Choices:
     def _end_ms(self, state: LockState) -> int:
         """The horizon, which does not cut off the start after the last fault."""
         timing = self._timing
+        if state.is_long_run:
+            return self._habits.long_run_ms + timing.lease_ms
         if state.newcomer >= 0 or (state.next_newcomer() >= 0 and state.is_vacant()):
             startup_ms = max(self._habits.startup_ms.values(), default=0)
             arrivals = timing.takeover_ms // self._steps.arrival_ms + 1
@@ -301,7 +305,7 @@ class Choices:
     def _polling_intervals_ms(self, state: LockState) -> dict[int, int]:
         """The contenders whose next poll would show nothing new, each with the length of its sleep."""
         intervals_ms: dict[int, int] = {}
-        if self._bounds.repeats != 1:
+        if self._bounds.repeats != 1 or state.takes_every_poll:
             return intervals_ms
         for index in state.up_to_date:
             contender = state.contenders[index]

@@ -294,7 +294,8 @@ class _Deepening:
             row.cells[name] = found
         elif result.verdict is Verdict.UNDETERMINED:
             if question := report.plan.subject.open_question(result.property):
-                row.cells[name] = Cell(Grade.UNDETERMINED, question, needs_declaration=True)
+                is_intent = question not in (self._model.calibration.doubt, _graph(report).doubt)
+                row.cells[name] = Cell(Grade.UNDETERMINED, question, needs_declaration=is_intent)
             elif not row.bounds:
                 cell.reason = result.reason
                 if self._time_limit is None and self._model.program.work > _graph(report).max_work:

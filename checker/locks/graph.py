@@ -1,4 +1,8 @@
-"""The state graph that the engines search. An edge is a choice and the forced steps after it."""
+"""The state graph that the engines search. An edge is a choice and the forced steps after it.
+
+If a waiter oversleeps on an edge although its polls matter, one further edge leads to a second initial
+state, from which no waiter oversleeps. So the search needs no restart, and its traces replay.
+"""
 
 from collections.abc import Sequence
 from itertools import islice
@@ -12,9 +16,10 @@ from splitbrain.locks.listener import Listener
 from splitbrain.locks.long_waits import Cause, LongWaits
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.sandbox import sandbox
+from splitbrain.locks.skipped_polls import SkippedPolls, Waiter
 from splitbrain.locks.state import Habits, LockState, Timing
 from splitbrain.locks.steps import LockSteps, skew_text
-from splitbrain.locks.units import seconds_text
+from splitbrain.locks.units import NEVER, seconds_text
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 
@@ -47,6 +52,7 @@ class Graph:
         habits: Habits,
         bounds: Bounds,
         start: LockState,
+        skipped_polls: SkippedPolls,
         long_waits: LongWaits | None = None,
     ) -> None:
         """long_waits: None if `takeover` is a deadline, which no wait may exceed."""
@@ -63,6 +69,14 @@ class Graph:
         self._edges: dict[str, dict[str, Choice]] = {}
         self.start = start.digest()
         self.states = {self.start: start}
+        self._skipped_polls = skipped_polls
+        self._second_start = start.copy()
+        self._second_start.takes_every_poll = True
+        self.second_start = self._second_start.digest()
+        #: The states with an edge to it.
+        self._restarts: set[str] = set()
+        #: Why the skipped polls prevent a pass; "" if they do not.
+        self.doubt = ""
         #: The states without edges, the oldest first.
         self._unexpanded = {self.start: None}
         self._errors: dict[str, ModelError] = {}
@@ -83,21 +97,37 @@ class Graph:
                 self._expand(key)
                 if is_breadth_first:
                     self._expand_ahead()
-        return {after: self._label(state, choice) for after, choice in self._edges[key].items()}
+        labels = {after: self._label(state, choice) for after, choice in self._edges[key].items()}
+        if key in self._restarts:
+            labels[self.second_start] = "the run begins anew, and skips no poll"
+        return labels
 
     def _expand(self, key: str) -> None:
         state = self.states[key]
         edges: dict[str, Choice] = {}
+        waits_ms: dict[Waiter, int] = {}
         for choice in self._choices.at(state):
-            after = self._follow(state, choice)
+            after = self._follow(state, choice, waits_ms)
             digest = after.digest()
             if digest not in self.states:
                 self._judge_wait(digest, after)
                 self.states[digest] = after
                 self._unexpanded[digest] = None
             edges.setdefault(digest, choice)
+        self._test_skipped_polls(key, waits_ms)
         self._edges[key] = edges
         del self._unexpanded[key]
+
+    def _test_skipped_polls(self, key: str, waits_ms: dict[Waiter, int]) -> None:
+        for waiter, wait_ms in waits_ms.items():
+            finding = self._skipped_polls.test(waiter, wait_ms)
+            self.doubt = self.doubt or finding.doubt
+            if finding.needs_every_poll:
+                self._restarts.add(key)
+                if self.second_start not in self.states:
+                    self.states[self.second_start] = self._second_start
+                    self._unexpanded[self.second_start] = None
+                return
 
     def _judge_wait(self, key: str, state: LockState) -> None:
         if self._long_waits is None or state.vacant_ms <= self._timing.takeover_ms:
@@ -109,7 +139,9 @@ class Graph:
         if cause is not Cause.STUCK:
             self.wait_causes[key] = cause
         if cause is Cause.BACKOFF:
-            self._program.has_backed_off = True
+            self._program.has_long_wait = True
+            if self._long_waits.sleeps_past_takeover(state):
+                self._program.has_long_sleep = True
 
     def _expand_ahead(self) -> None:
         max_work = self._program.work + MAX_LOOKAHEAD_WORK
@@ -128,18 +160,27 @@ class Graph:
         """Tell a listener what happens on an edge."""
         steps = LockSteps(self._program, self._timing, listener, self._habits)
         with sandbox():
-            self._follow(self.states[before], self._edges[before][after], steps)
+            self._follow(self.states[before], self._edges[before][after], {}, steps)
 
     def _follow(
-        self, start: LockState, choice: Choice, steps: LockSteps | None = None
+        self,
+        start: LockState,
+        choice: Choice,
+        waits_ms: dict[Waiter, int],
+        steps: LockSteps | None = None,
     ) -> LockState:
-        """Take a choice, and continue while there is no other and the properties see no change."""
+        """Take a choice, and continue while there is no other and the properties see no change.
+
+        waits_ms: receives the time from the start of each waiter that has overslept to its last poll.
+        """
         self._program.edge_count += 1
         state = start.copy()
         symptoms = state.symptoms(self._timing)
         may_merge = False
         for _ in range(MAX_EDGE_STEPS):
             self._choices.take(state, choice, steps)
+            if choice.step is LockSteps.advance and self._habits.polling_paths:
+                self._note_waits(state, waits_ms)
             self._program.step_count += 1
             if state.symptoms(self._timing) != symptoms:
                 break
@@ -155,9 +196,22 @@ class Graph:
         state.forget_unused()
         return state
 
+    def _note_waits(self, state: LockState, waits_ms: dict[Waiter, int]) -> None:
+        for index, contender in enumerate(state.contenders):
+            history = contender.history
+            if not (contender.has_overslept and history and contender.timer_ms < NEVER):
+                continue
+            paths = self._habits.polling_paths.get(contender.outage_reply, ())
+            if history.observation.path in paths and not contender.holds:
+                waiter = Waiter(index, contender.outage_reply)
+                wait_ms = contender.timer_ms - history.start_ms
+                waits_ms[waiter] = max(waits_ms.get(waiter, 0), wait_ms)
+
     def _label(self, state: LockState, choice: Choice) -> str:
         """The text of a stored step. It has no line number, so that it survives edits of the file."""
         names = [contender.identity.name for contender in state.contenders]
+        if choice.step is LockSteps.begin_long_run:
+            return f"start {' '.join(names)}, for a run beyond the horizon"
         subject, *details = choice.arguments
         if choice.step is LockSteps.begin:
             return _beginning_text(names, *choice.arguments)

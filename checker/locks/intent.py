@@ -18,15 +18,17 @@ def open_question(model: LockModel) -> str:
         return RUNS_ONCE
     takeover_ms = model.calibration.timing.takeover_ms
     declaration = f"write your deadline in the class, as in `takeover = {ceil(takeover_ms / 1000)}`"
+    takeover = seconds_text(takeover_ms)
     causes = set(model.state_graph.wait_causes.values())
     if Cause.GAVE_UP in causes:
         return (
-            "a contender keeps running, but does not take the free lock. If it should,"
-            f" {declaration}, which shows the run. If it gives up on purpose, let it return from main"
+            f"a contender keeps running, but leaves the lock unused for more than {takeover}."
+            f" If that is too long, {declaration}, which shows the run. If it gives up on purpose,"
+            " let it return from main"
         )
     if Cause.SLOW in causes:
         return (
-            f"the lock is taken over, but it can be unused for more than {seconds_text(takeover_ms)}."
+            f"the lock is taken over, but it can be unused for more than {takeover}."
             f" To decide whether that is too long, {declaration}"
         )
     return ""

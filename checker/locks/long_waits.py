@@ -8,6 +8,7 @@ from enum import Enum, auto
 
 from splitbrain.locks.choices import Bounds, Choices
 from splitbrain.locks.program import Program
+from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.state import BLOCKED, ENDED, RUNNING, Habits, LockState, Timing
 from splitbrain.locks.steps import LockSteps
 from splitbrain.locks.units import NEVER
@@ -23,7 +24,7 @@ class Cause(Enum):
 
     #: Nobody can get the lock, or a waiter is blocked in its store for ever. This is a bug.
     STUCK = auto()
-    #: The lock is free, and a waiter takes it after its sleep. This is no bug.
+    #: The lock is free by now, and no waiter is kept from it. This is no bug.
     BACKOFF = auto()
     #: The lock becomes available, but late. Only the user knows whether that is too late.
     SLOW = auto()
@@ -60,6 +61,16 @@ class LongWaits:
         is_blocked = any(each.stage is BLOCKED and each.reply is None for each in state.flights)
         return Cause.SLOW if delay_ms > 0 or is_blocked else Cause.BACKOFF
 
+    def sleeps_past_takeover(self, state: LockState) -> bool:
+        """Whether each waiter is in a single sleep that is longer than `takeover`."""
+        calling = {flight.sender for flight in state.flights}
+        sleeps_ms = [
+            0 if index in calling else _sleep_ms(each.history)
+            for index, each in enumerate(state.contenders)
+            if each.history and each.is_waiting and each.timer_ms < NEVER
+        ]
+        return min(sleeps_ms, default=0) > self._timing.takeover_ms
+
     def _hangs(self, state: LockState) -> bool:
         for flight in state.flights:
             sender = state.contenders[flight.sender]
@@ -95,6 +106,9 @@ class LongWaits:
         state.end_faults()
         state.newcomer = -1
         state.tested_holder = -1
+        # With every poll, the steps would run out within seconds.
+        state.takes_every_poll = False
+        state.is_long_run = False
         end_ms = state.now_ms + duration_ms
         timing = self._timing._replace(horizon_ms=end_ms - state.later_start_ms - state.begin_ms)
         habits = self._habits._replace(must_run_again=False)
@@ -109,6 +123,11 @@ class LongWaits:
             if any(each.holds and each.status is RUNNING for each in state.contenders):
                 return True
         return False
+
+
+def _sleep_ms(history: History) -> int:
+    """The sleep that the code has requested, which is shorter if the search lets it oversleep."""
+    return history.observation.next_timer_ms - history.last_input.now_ms
 
 
 _NORMAL_STEPS = (LockSteps.wake, LockSteps.call, LockSteps.advance)

@@ -27,6 +27,7 @@ from splitbrain.locks.properties import (
 from splitbrain.locks.rules import INTENT_NEEDS_EVIDENCE
 from splitbrain.locks.runtime.node import Node
 from splitbrain.locks.runtime.sandbox import sandbox
+from splitbrain.locks.skipped_polls import SkippedPolls
 from splitbrain.locks.stores.base import Store
 from splitbrain.locks.trials import initial_state
 from splitbrain.locks.units import seconds_text
@@ -235,6 +236,17 @@ class LockModel(Protocol[RunState]):
             )
 
     @cached_property
+    def skipped_polls(self) -> SkippedPolls:
+        """The evidence that waiters may oversleep."""
+        return SkippedPolls(
+            self.program,
+            self.nodes,
+            self.calibration.habits.able,
+            self.calibration.timing,
+            has_deadline=self.takeover is not None,
+        )
+
+    @cached_property
     def state_graph(self) -> Graph:
         """The states that searches of this instance have reached."""
         start = initial_state(self.program, self.nodes)
@@ -247,13 +259,19 @@ class LockModel(Protocol[RunState]):
         long_waits = None
         if self.takeover is None and INTENT_NEEDS_EVIDENCE.is_in(self.program.rules):
             long_waits = LongWaits(self.program, timing, habits)
-        return Graph(self.program, timing, habits, bounds, start, long_waits)
+        return Graph(self.program, timing, habits, bounds, start, self.skipped_polls, long_waits)
+
+    @property
+    def doubt(self) -> str:
+        """Why the polls or the horizon of the search so far prevent a pass; "" if they do not."""
+        return self.calibration.doubt or self.state_graph.doubt
 
     def with_bounds(self, **values: int | None) -> Self:
         """A copy with other faults or bounds of the search, which reuses all runs of the code."""
         model = evolve(self, **values)  # type: ignore[arg-type]
         object.__setattr__(model, "program", self.program)
         object.__setattr__(model, "calibration", self.calibration)
+        object.__setattr__(model, "skipped_polls", self.skipped_polls)
         return model
 
 

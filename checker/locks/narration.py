@@ -16,9 +16,9 @@ from splitbrain.traces.timeline import Entry, Timeline
 
 
 class _Narrator(Listener):
-    def __init__(self, program: Program) -> None:
+    def __init__(self, program: Program, step: int = 0) -> None:
         self._program = program
-        self.step = 0
+        self.step = step
         self.entries: list[Entry] = []
         #: The index of the entry for each kind of call since the last event.
         self._polls: dict[object, int] = {}
@@ -103,8 +103,10 @@ def timeline(model: LockModel, keys: Sequence[str]) -> Timeline:
     narrator = _Narrator(model.program)
     for before, after in pairwise(keys):
         narrator.step += 1
+        if after == model.state_graph.second_start:
+            narrator = _Narrator(model.program, narrator.step)
         # A step on which the model fails has no successor.
-        if before != after:
+        elif before != after:
             model.state_graph.retell(before, after, narrator)
     end = model.state_graph.states[keys[-1]]
     for name, data in end.data.items():

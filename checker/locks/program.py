@@ -41,8 +41,10 @@ class Program:
         self.input_tree = InputTree(main, stores, rules)
         #: For each library, the first of its own exceptions that was uncaught after a fault.
         self.escaped: dict[str, str] = {}
-        #: Whether a waiter has slept beyond the estimated `takeover` while the lock was free.
-        self.has_backed_off = False
+        #: Whether a wait has outlasted the estimated `takeover` without a bug, and whether a single
+        #: sleep of the waiters has.
+        self.has_long_wait = False
+        self.has_long_sleep = False
         #: The steps and the edges that all searches have taken.
         self.step_count = 0
         self.edge_count = 0

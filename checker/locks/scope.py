@@ -3,7 +3,6 @@
 from difflib import get_close_matches
 
 from splitbrain.locks.model import LockModel, late_starts_of
-from splitbrain.locks.polling import MAX_ATTEMPTS, MAX_FAILED_ATTEMPTS
 from splitbrain.locks.units import seconds_text
 from splitbrain.traces.wording.scope import amount, listed
 
@@ -63,16 +62,12 @@ def notes(model: LockModel) -> tuple[str, ...]:
             "the work is taken to run once, because the code skips it even a year after it is done."
             " If it should run again, write `runs_once = False` in the class"
         )
-    if model.program.has_backed_off:
-        found.append(
-            f"a waiter can sleep for more than {seconds_text(calibration.timing.takeover_ms)} before"
-            " it takes the free lock. To set a deadline, write `takeover = SECONDS` in the class"
-        )
-    if calibration.habits.polling_paths and model.repeats == 1:
-        found.append(
-            f"waiters skip some equal polls, which assumes no limit above {MAX_ATTEMPTS:,} attempts, or"
-            f" {MAX_FAILED_ATTEMPTS} in an outage. If the code has one, lower it for the check"
-        )
+    if model.program.has_long_wait:
+        takeover = seconds_text(calibration.timing.takeover_ms)
+        wait = f"the lock can be unused for more than {takeover} while a contender waits"
+        if model.program.has_long_sleep:
+            wait = f"a waiter can sleep for more than {takeover}, and leave the free lock unused"
+        found.append(f"{wait}. To set a deadline, write `takeover = SECONDS` in the class")
     if calibration.habits.is_session_lock:
         found.append(SESSIONS_END_WITH_MAIN)
         if model.grace is None:

@@ -66,6 +66,8 @@ class Habits(NamedTuple):
     hidden_leases_ms: tuple[int, ...] = ()
     #: The times besides 0 at which a run begins; see `rounding.py`.
     further_beginnings_ms: tuple[int, ...] = ()
+    #: When the run without faults has a violation that the horizon may hide; see `long_jobs.py`.
+    long_run_ms: int = 0
 
 
 def turn(history: History) -> int:
@@ -162,6 +164,8 @@ class Contender:
     backs_off_until_ms: int = 0
     #: With `Habits.lacks_third`, whether another one's write may have removed its lock.
     is_overwritten: bool = False
+    #: Whether the search has skipped some of its polls.
+    has_overslept: bool = False
 
     @property
     def holds_until_ms(self) -> int:
@@ -238,6 +242,10 @@ class LockState:
     hidden_expiries_ms: dict[tuple[int, int], int] = field(factory=dict)
     #: The time at which the run has begun, from which its horizon counts.
     begin_ms: int = 0
+    #: Whether no waiter may oversleep, because a trial has shown that skipped polls matter.
+    takes_every_poll: bool = False
+    #: Whether the run continues until `Habits.long_run_ms`.
+    is_long_run: bool = False
 
     def copy(self) -> LockState:
         """An independent state."""

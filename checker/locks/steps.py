@@ -107,6 +107,13 @@ class LockSteps:
                 delay_ms = first_call_ms - startup_ms.get(index, first_call_ms)
                 contender.timer_ms = begin_ms + delay_ms
 
+    def begin_long_run(self, state: LockState) -> None:
+        """Start all contenders, for a run without faults that outlasts the horizon."""
+        self.begin(state, late=(), skews_ms=(0,) * len(state.contenders))
+        state.end_faults()
+        state.takes_every_poll = True
+        state.is_long_run = True
+
     def start(self, state: LockState, index: int) -> None:
         """Start a late contender, or restart a crashed one."""
         contender = state.contenders[index]
@@ -326,7 +333,10 @@ class LockSteps:
         late_timers_ms: the contenders that oversleep, each with the time at which it wakes.
         """
         for index, timer_ms in late_timers_ms:
-            state.contenders[index].timer_ms = timer_ms
+            contender = state.contenders[index]
+            if timer_ms > contender.timer_ms:
+                contender.has_overslept = True
+            contender.timer_ms = timer_ms
         if self._program.session_stores:
             self._excuses.update_stall(state)
         if state.is_vacant():

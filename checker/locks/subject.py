@@ -6,14 +6,14 @@ from typing import Any
 from attrs import evolve
 
 from splitbrain.errors import UsageError
-from splitbrain.host.undo import restoring
+from splitbrain.host.undo import UndoScope, restoring
 from splitbrain.locks import intent, narration, scope
 from splitbrain.locks.deepening import OnBug, fill_table
 from splitbrain.locks.fault_table import FaultTable
 from splitbrain.locks.faults import BUDGET_PARAMETERS, FAULT_PARAMETERS
 from splitbrain.locks.model import LockModel
 from splitbrain.locks.properties import strictly_taken_over, taken_over
-from splitbrain.locks.runtime.histories import close_processes
+from splitbrain.locks.runtime.histories import close_processes, keep_unrecorded
 from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.spec.real_code.harness import Harness
 from splitbrain.spec.subject import Subject
@@ -66,6 +66,8 @@ class LockSubject(Subject):
         )
 
     def open_question(self, prop: Any) -> str:
+        if self.model.doubt:
+            return self.model.doubt
         if prop in (taken_over, strictly_taken_over):
             return intent.open_question(self.model)
         return ""
@@ -81,7 +83,10 @@ class LockSubject(Subject):
         on_first_bug: OnBug | None = None,
     ) -> FaultTable:
         try:
-            return fill_table(plan, given, show, on_first_bug)
+            with UndoScope():
+                # The rows share their trials of skipped polls.
+                keep_unrecorded()
+                return fill_table(plan, given, show, on_first_bug)
         finally:
             self.close()
 

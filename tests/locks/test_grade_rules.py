@@ -24,7 +24,8 @@ class Grader(deepening._Deepening):
         self._table = SimpleNamespace(rows=self.rows)
         self._time_limit = time_limit
         self._model = SimpleNamespace(
-            calibration=SimpleNamespace(never_held=never_held), program=SimpleNamespace(work=work)
+            calibration=SimpleNamespace(never_held=never_held, doubt=""),
+            program=SimpleNamespace(work=work),
         )
 
     def put(self, fault, cell):
@@ -38,7 +39,7 @@ class Grader(deepening._Deepening):
         last = SimpleNamespace(has_fault=has_fault, has_lost_session=False)
         run = ((None, SimpleNamespace(locals=[SimpleNamespace(key=0)])),)
         report = SimpleNamespace(
-            graph=SimpleNamespace(states=[last], max_work=MAX_WORK),
+            graph=SimpleNamespace(states=[last], max_work=MAX_WORK, doubt=""),
             plan=SimpleNamespace(subject=SimpleNamespace(open_question=lambda prop: question)),
         )
         self._grade(self.rows[fault], report, Result(prop, verdict, "why", run), {})

@@ -128,7 +128,21 @@ def test_a_waiter_may_back_off_unless_there_is_a_deadline():
     report = check(model).report
     assert report.verdict == "holds"
     assert any("takeover = SECONDS" in note for note in report.notes)
+    assert any("a waiter can sleep for more than" in note for note in report.notes)
     assert result(backs_off, crashes=1, lease=3, takeover=10).verdict == "violated"
+
+
+@pytest.mark.ci
+def test_a_waiter_that_polls_often_is_not_said_to_sleep_through_a_long_wait():
+    def main(node):
+        while not node.db().take(node.name, 5.9):
+            time.sleep(1.4)
+        work(node)
+        node.db().release(node.name)
+
+    notes = check(program(main, crashes=1, lease=3)).report.notes
+    assert any("the lock can be unused for more than 6 s" in note for note in notes)
+    assert not any("sleep" in note for note in notes)
 
 
 @pytest.mark.release

@@ -15,6 +15,7 @@ from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Failure
 from splitbrain.locks.runtime.histories import close_processes
 from splitbrain.locks.runtime.sandbox import sandbox
+from splitbrain.locks.skipped_polls import SkippedPolls
 from splitbrain.locks.state import ENDED, PAUSED, RUNNING, Contender, Habits, LockState, Timing
 from splitbrain.locks.steps import CallFault, LockSteps
 from splitbrain.locks.trials import initial_state
@@ -533,16 +534,21 @@ def test_a_defect_in_a_store_is_an_error_although_it_is_caught_and_two_hold():
 # -- the state graph -------------------------------------------------------------------------------
 
 
+def graph_of(run):
+    skipped_polls = SkippedPolls(run.program, 2, (0, 1), TIMING, has_deadline=False)
+    return Graph(run.program, TIMING, Habits(), Bounds(), run.state, skipped_polls)
+
+
 def test_an_edge_ends_at_a_brief_overlap():
     run = Run(holder(1), late=())
-    graph = Graph(run.program, TIMING, Habits(), Bounds(), run.state)
+    graph = graph_of(run)
     (key,) = graph.successors(graph.start)
     assert graph.states[key].symptoms(TIMING).overlap
 
 
 def test_each_choice_has_an_edge_that_ends_at_the_next_choice():
     run = Run(caller, late=(), lost_calls=1)
-    graph = Graph(run.program, TIMING, Habits(), Bounds(), run.state)
+    graph = graph_of(run)
     keys = list(graph.successors(graph.start))
     assert len(keys) == 3
     assert [flight.sender for flight in graph.states[keys[0]].flights] == [1]
