@@ -19,7 +19,7 @@ from splitbrain.checks.report import (
     Report,
 )
 from splitbrain.checks.sequence import SearchSequence, Shared
-from splitbrain.search.api import Progress
+from splitbrain.search.api import Counts, Progress
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
@@ -37,13 +37,23 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     """
     begun = monotonic() if begun is None else begun
     plan.subject.check_declarations()
-    search = partial(_run_searches, progress=progress, begun=begun)
+    is_violated = False
+
+    def tell(counts: Counts) -> None:
+        assert progress
+        counts.violated |= is_violated
+        progress(counts)
+
+    def search(plan: Plan) -> Report:
+        return _run_searches(plan, progress and tell, begun)
 
     def search_all_copies(plan: Plan) -> Report:
         return with_last_copies(plan, search(plan), search)
 
     try:
-        report = without_crashed_nodes(plan, search_all_copies(plan), search_all_copies)
+        report = search_all_copies(plan)
+        is_violated = report.verdict is Verdict.VIOLATED
+        report = without_crashed_nodes(plan, report, search_all_copies)
     except Exception:
         discard_interim_checkpoint(plan)
         raise

@@ -58,7 +58,7 @@ def is_met_at_start(system: System, monitor: Monitor, prop: Property) -> bool:
     return all(monitor.value(prop, state) is True for state in system.initial_states())
 
 
-def why_exempt(system: System, exploration: Exploration, prop: Property) -> str:
+def why_exempt(plan: Plan, system: System, exploration: Exploration, prop: Property) -> str:
     """Why a property is required in no run with some fault of the scope, or ""."""
     if not (prop.excuse or prop.healed):
         return ""
@@ -72,7 +72,8 @@ def why_exempt(system: System, exploration: Exploration, prop: Property) -> str:
     stays_cut = coverage.get("cut") and not coverage.get("heal")
     if stays_cut and all(is_exempt(Situation(cut=pairs)) for pairs in system.cuts(start)):
         return f"it applies after a partition heals, and none does with --heal {environment.heal}"
-    if environment.budget.restarts and coverage.get("restart"):
+    # A deep check has a row with restarts, and names the exempt properties of each other row.
+    if plan.request.is_deep or (environment.budget.restarts and coverage.get("restart")):
         return ""
     for fault in (each for each in FAULTS if each.effect == "crashes" and coverage.get(each.step)):
         # A node whose disk has failed counts as down.

@@ -102,7 +102,7 @@ def _without_evidence(
         return Result(result.property, Verdict.VACUOUS, MET_AT_START, None)
     if reason := why_infallible(system, result.property):
         return Result(result.property, Verdict.VACUOUS, reason, None)
-    if reason := why_exempt(system, exploration, result.property):
+    if reason := why_exempt(plan, system, exploration, result.property):
         return Result(result.property, Verdict.VACUOUS, reason, None)
     if reason := system.subject.open_question(result.property):
         return Result(result.property, Verdict.UNDETERMINED, reason, None)

@@ -82,7 +82,7 @@ def test_counts_include_the_search_before_the_reductions(monkeypatch, command):
     [
         (Beating, "Ping messages in flight", "The timer beat resends them."),
         (voting.Unlimited, "Ping messages in flight", "The bound of beat allows that"),
-        (Echoing, "the content of Ping messages", "the handler of Ping."),
+        (Echoing, "the content of Ping messages", "The handler of Ping enlarges it"),
         (ticking(0, lambda x: x - 1), "extra", "limit=lambda s: -s.extra < 2"),
         (ticking((0, 0), lambda x: (0, x[1] + 1)), "extra", "limit=lambda s: sum(s.extra) < 2"),
         (ticking("a", lambda x: x + x), "extra", "limit=lambda s: len(s.extra) < 3"),

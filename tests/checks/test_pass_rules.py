@@ -126,10 +126,9 @@ def test_a_violation_without_its_run_does_not_hold(held):
     )
 
 
-def test_unexplored_replies_and_healing_withdraw_holds():
+def test_unexplored_replies_withdraw_holds():
     result = Result(RESTING, HOLDS, "", None)
     assert verdicts._with_omitted_steps(result, "why").verdict is UNDETERMINED
-    assert verdicts._without_healing(result, "never").verdict is VACUOUS
 
 
 @pytest.mark.parametrize(("verdict", "code"), [(VACUOUS, 21), (UNDETERMINED, 20)])

@@ -140,10 +140,14 @@ def test_a_state_that_only_seems_quiescent_is_no_violation():
 
     @frozen
     class Patient(Post):
-        """On a set network, a letter that was discarded arrives again."""
+        """A letter waits until n2 has opened."""
 
         environment = sb.Environment(network="set")
         properties = (has_read_something,)
+
+        @sb.upon(Letter)
+        def read(self, s, msg):
+            return super().read(s, msg) if s.is_open else ()
 
     report = sb.check(Patient(), reduce=["dead-messages"], engine="reference").report
     assert (verdicts(report), passes_of(report)) == (["holds"], 2)

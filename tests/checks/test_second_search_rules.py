@@ -1,4 +1,4 @@
-"""When a goal needs a second search without crashed nodes, on reports built by hand."""
+"""When a property needs a second search without crashed nodes, on reports built by hand."""
 
 from types import SimpleNamespace
 
@@ -44,8 +44,13 @@ def report_of(plan, results, stopped=None):
     return Report(plan, plan.system(), exploration, tuple(results), "reference")
 
 
-def checked_again(*results, model=MODEL, faults=(("crashes", 1),), verdict=VIOLATED, stopped=None):
-    """The report after a second search that gives each of its properties one verdict."""
+def checked_again(
+    *results, model=MODEL, faults=(("crashes", 1),), verdict=VIOLATED, stopped=None, is_reset=False
+):
+    """The report after a second search that gives each of its properties one verdict.
+
+    is_reset: whether a crash may have reset what they read.
+    """
     properties = tuple(each.property for each in results)
     plan = Plan(None, model, change_environment(None, dict(faults)), properties)
 
@@ -54,7 +59,10 @@ def checked_again(*results, model=MODEL, faults=(("crashes", 1),), verdict=VIOLA
         found = [Result(prop, verdict, "", None) for prop in second.properties]
         return report_of(second, found, stopped)
 
-    return without_crashed_nodes(plan, report_of(plan, results), search)
+    first = report_of(plan, results)
+    if not is_reset:
+        first.tally.reset_readers = {prop.name: [] for prop in properties}
+    return without_crashed_nodes(plan, first, search)
 
 
 def verdicts(report):
@@ -92,9 +100,22 @@ def test_only_a_goal_that_a_crashed_node_may_meet_is_withdrawn(result, verdict):
     assert verdicts(checked_again(result)) == [verdict]
 
 
-def test_a_view_that_shows_the_crash_needs_no_second_search():
+def is_running(views):
+    return any(view.up for view in views)
+
+
+@pytest.mark.parametrize(
+    ("goal", "verdict"), [(recoverable(is_running), HOLDS), (GOAL, UNDETERMINED)]
+)
+def test_a_view_that_shows_the_crash_saves_the_second_search_only_if_it_is_read(goal, verdict):
     model = variant(view=lambda self, s: Running(s.id))(nodes=2)
-    assert verdicts(checked_again(holding(GOAL), model=model)) == [HOLDS]
+    assert verdicts(checked_again(holding(goal), model=model, is_reset=True)) == [verdict]
+
+
+@pytest.mark.parametrize("prop", [low, evolve(GOAL, over="process")])
+def test_any_property_that_may_see_a_reset_needs_the_second_search(prop):
+    assert verdicts(checked_again(holding(prop), is_reset=True)) == [UNDETERMINED]
+    assert verdicts(checked_again(holding(prop), is_reset=True, verdict=HOLDS)) == [HOLDS]
 
 
 @pytest.mark.parametrize(

@@ -102,7 +102,7 @@ class M(Protocol):
         return evolve(s, n=1), []  # no Outcome
     @poll(reply=lambda s: s.n)
     def look(self, s, replies):
-        yield Outcome(s)
+        return Outcome(s)
 """
 
 

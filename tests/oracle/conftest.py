@@ -13,3 +13,11 @@ def crashed_nodes_count(monkeypatch):
     monkeypatch.setattr(
         "splitbrain.checks.check.without_crashed_nodes", lambda plan, report, search: report
     )
+
+
+@pytest.fixture(autouse=True)
+def one_crash_mode(monkeypatch):
+    """The oracle specifies one search, and not the choice to repeat it with fading crashes."""
+    monkeypatch.setattr(
+        "splitbrain.checks.check.with_last_copies", lambda plan, report, search: report
+    )

@@ -128,14 +128,6 @@ def deterministic(monkeypatch):
     )
 
 
-@pytest.fixture(autouse=True)
-def one_crash_mode(monkeypatch):
-    """The oracle specifies one search, and not the choice to repeat it with fading crashes."""
-    monkeypatch.setattr(
-        "splitbrain.checks.check.with_last_copies", lambda plan, report, search: report
-    )
-
-
 def test_a_seeded_share():
     assert_agreement(0, 15)
 

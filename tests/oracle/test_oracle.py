@@ -185,7 +185,7 @@ def test_random_assumptions(kind, models, run_seed):
 @pytest.mark.release
 @pytest.mark.parametrize("models", iterations(6, soak=200))
 @pytest.mark.usefixtures("endless_reports_are_allowed")
-def test_last_copies_before_a_restart_reach_the_states_of_the_oracle(models):
+def test_last_copies_reach_the_states_of_the_oracle(models):
     def make(seed):
         case = with_dead_senders(RandomModel, "fading")(seed)
         case.scope |= {"links": "reliable", "restarts": 1}

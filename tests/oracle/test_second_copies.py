@@ -16,6 +16,8 @@ from tests.tiers.markers import iterations
 
 MOST_STATES = 3_000
 FAULTS = (
+    {"crashes": 0, "restarts": 0},
+    {"crashes": 0, "restarts": 0, "partitions": 1, "links": "lossy"},
     {"crashes": 1, "restarts": 0},
     {"crashes": 1, "restarts": 1},
     {"crashes": 2, "restarts": 1},
@@ -55,15 +57,9 @@ def comparisons(kind, first_seed):
         fading, seen_if_fading = searched(case, scope | {"crash_mode": "fading"})
         if not fading.exploration.complete:
             continue
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setattr("splitbrain.checks.check.with_last_copies", only_the_first)
-            _, seen = searched(case, scope)
-            first, _ = searched(case, scope, reduce)
+        _, seen = searched(case, scope)
+        first, _ = searched(case, scope, reduce)
         yield seed, "rests" in first.tally.need_no_second_copy, not seen_if_fading <= seen
-
-
-def only_the_first(plan, report, search):
-    return report
 
 
 @pytest.mark.release

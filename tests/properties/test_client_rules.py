@@ -115,3 +115,13 @@ def test_a_client_must_be_one_in_every_state(prop, stage):
 def test_the_explanation_of_a_counterexample_sees_the_same_clients():
     assert is_client(watched(OperationView(id=READER), set()))
     assert not is_client(watched(Process(REPLICA), set()))
+
+
+@pytest.mark.parametrize("prop", [linearizable_register, LINEARIZABLE])
+@pytest.mark.parametrize("answer", [0, None, True, "old", (1, 2)])
+def test_a_bare_answer_is_an_error(prop, answer):
+    def client(id, operation=None, **_):
+        return OperationView(id=id, operation=operation, answer=answer if operation else ())
+
+    with pytest.raises(ModelError, match="into a tuple of one element"):
+        check(model(prop, client))

@@ -331,9 +331,9 @@ class Complaining(Forgetful):
         return sb.Outcome(evolve(s, has_job=True))
 
 
-def test_a_new_reply_to_the_dead_sender_needs_no_second_search(second_searches):
+def test_a_new_reply_needs_a_second_search(second_searches):
     sb.check(Complaining(), properties=[settles]).assert_holds()
-    assert not second_searches
+    assert second_searches
 
 
 @pytest.mark.ci
@@ -364,10 +364,9 @@ class Heard(Complaining):
 
 
 @pytest.mark.ci
-def test_a_new_reply_matters_if_a_running_sender_has_last_copies():
-    scope = {"crashes": {"n2": 1}, "properties": [sender_learns_of_the_loss]}
-    sb.check(Heard(), **scope).assert_holds()
-    assert sb.check(Heard(), restarts=1, links="reliable", **scope).verdict == "violated"
+def test_a_running_sender_gets_no_reply_to_a_second_copy():
+    report = sb.check(Heard(), crashes=0, properties=[sender_learns_of_the_loss])
+    assert report.verdict == "violated"
 
 
 @frozen

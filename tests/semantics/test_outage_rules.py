@@ -122,7 +122,7 @@ def test_a_report_may_change_only_a_component(engine):
 
 @ENGINES
 def test_reports_that_never_end_give_no_pass(engine):
-    with pytest.raises(AssertionError, match=r"undetermined: .* already suspected"):
+    with pytest.raises(AssertionError, match=r"undetermined: .* ignores a repeated report"):
         lossy(Restless, engine=engine, **CONNECTION, **RESTART).assert_holds()
 
 

@@ -10,6 +10,7 @@ from splitbrain.errors import ModelError, UsageError
 from splitbrain.spec.components import components
 from splitbrain.spec.properties import bounds_of
 from splitbrain.spec.protocol import handlers
+from splitbrain.spec.signatures import check_signatures
 from tests.support.gossip import Gossip, Hello, Peer
 
 
@@ -91,17 +92,19 @@ def test_functions_as_reply_and_select():
     assert simulation.local("n1").heard == {sb.Id("n", 2): Hello(sb.Id("n", 2))}
 
 
-def test_a_handler_may_not_yield():
-    @frozen
-    class Stepwise(Gossip):
-        def speak(self, s):
-            yield sb.Outcome(s)
-            yield sb.Outcome(replace(s, spoke=True))
+@frozen
+class Stepwise(Gossip):
+    def speak(self, s):
+        yield sb.Outcome(s)
+        yield sb.Outcome(replace(s, spoke=True))
 
+
+def test_a_handler_may_not_yield():
     with pytest.raises(
         ModelError, match=r"shorthands.py:\d+: Stepwise.speak yields, but a handler"
     ):
-        sb.check(Stepwise())
+        check_signatures(Stepwise)
+    assert "is one atomic step" in sb.check(Stepwise()).report.exploration.failure.message
 
 
 def test_a_property_is_not_taken_for_another_of_its_name():

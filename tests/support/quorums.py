@@ -23,12 +23,13 @@ class Node:
     leads: bool = False
     tries: int = 0
     is_broken: bool = False
+    up: bool = True
 """
 #: The lowest voter that reaches a quorum leads.
 PINGS = f"""{_HEAD}
 @KIND
 def goal(nodes):
-    return sum(node.leads for node in nodes) == 1
+    return sum(node.up and node.leads for node in nodes) == 1
 
 @frozen
 class Election(Protocol[Node]):

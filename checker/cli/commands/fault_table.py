@@ -216,8 +216,10 @@ def _print_verdict(console: Console, table: FaultTable) -> None:
             "No bug was found, but the result depends on your intent: declare it as shown above."
         )
     else:
-        words = "No bug was found, but some searches did not finish: raise --time-limit,"
-        words += " or try --nodes 2."
+        words = (
+            "No bug was found, but the cells above say what is undetermined. If a search did not"
+        )
+        words += " finish, raise --time-limit or try --nodes 2."
     print_verdict_line(console, verdict, COLOURS[verdict], words)
 
 
