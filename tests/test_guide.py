@@ -56,12 +56,14 @@ def test_the_example_file_is_the_model_of_the_tutorial() -> None:
     assert example[example.index("@frozen") :] == model[model.index("@frozen") :]
 
 
-def fixed_election() -> dict[str, Any]:
+def fixed_election(further_field: str = "") -> dict[str, Any]:
     """The names in the tutorial's file, after its fix."""
     (diff,) = blocks("diff")
     old, new = (line[1:] for line in diff.splitlines())
     names: dict[str, Any] = {}
-    run_cell("\n".join(blocks("python")[:4]).replace(old, new), names)
+    source = "\n".join(blocks("python")[:4]).replace(old, new)
+    last_field = "    leads: bool = False\n"
+    run_cell(source.replace(last_field, f"{last_field}    {further_field}\n"), names)
     return names
 
 
@@ -71,7 +73,7 @@ def test_the_fix_of_the_tutorial_works() -> None:
 
 
 def test_the_examples_of_properties_apply_to_the_tutorial() -> None:
-    names = fixed_election()
+    names = fixed_election("up: bool = True")
     page = (ROOT / "docs/authors/properties.md").read_text(encoding="utf-8")
     run_cell("\n".join(blocks("python", page)), names)
     expected = dict.fromkeys(("votes_are_final", "one_winner", "no_two_leaders"), "holds")

@@ -19,16 +19,18 @@ from splitbrain.checks.execution.task import Task
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.sources import is_shipped_check
+from splitbrain.semantics.calls.merged_views import Declaration
 from splitbrain.semantics.calls.process_views import hides_crash, marked_down
 from splitbrain.semantics.property_forms.outage_reads import (
     notices_crashes,
     sample_views,
     sees_a_reset,
-    unaware_parts,
 )
 from splitbrain.semantics.property_forms.running_nodes import by_running_nodes, has_fields
 from splitbrain.spec.claims.majority import asks_for_progress
 from splitbrain.spec.properties import Fold, Property
+from splitbrain.spec.protocol import Protocol
 
 
 def examine_resets(task: Task) -> None:
@@ -38,26 +40,39 @@ def examine_resets(task: Task) -> None:
         return
     views = sample_views(system.model_cache)
     for prop in task.properties:
-        parts = [part for part in unaware_parts(prop, views) if sees_a_reset(system, part)]
-        task.tally.reset_readers[prop.name] = parts
+        parts = _unaware_parts(system.protocol, prop, views)
+        task.tally.reset_readers[prop.name] = [part for part in parts if sees_a_reset(system, part)]
+
+
+def _unaware_parts(protocol: Protocol, prop: Property, views: Sequence[Any]) -> list[Declaration]:
+    """The property and its histories, without those that notice crashes or get no view."""
+    # A release tests its own models, whose cached tables have no record of their crashes.
+    if is_shipped_check(protocol, [prop]):
+        return []
+    parts = prop.folds if prop.declared.blind else (prop, *prop.folds)
+    return [part for part in parts if not notices_crashes(part, views)]
 
 
 def without_crashed_nodes(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
     """The report, in which a property holds only if it does not depend on a crashed node unawares."""
     passed = [each.property for each in report.results if _may_rest_on_a_crash(each)]
-    if not (passed and plan.environment.budget.allows("crashes", "stops")):
+    budget = plan.environment.budget
+    if not (passed and budget.allows("crashes", "stops")):
         return report
     views = sample_views(report.system.model_cache)
     forms = []
     for prop in passed:
-        readers = report.tally.reset_readers.get(prop.name, unaware_parts(prop, views))
-        histories = [part.name for part in readers if isinstance(part, Fold)]
-        if histories and asks_for_progress(prop):
+        unaware = _unaware_parts(plan.protocol, prop, views)
+        readers = report.tally.reset_readers.get(prop.name, unaware)
+        histories = [
+            part.name for part in readers if isinstance(part, Fold) and not part.is_shipped
+        ]
+        if histories and (budget.restarts or budget.rollouts):
             # The second search would only move that change to the restart.
             reason = f"a crash changes its history {histories[0]} by resetting a node"
             fix = _fix(views, "let the history return its value unchanged unless `after.up`")
             report = _withdrawn(report, [prop], f"{reason}: {fix}", is_doubtful=True)
-        elif _is_open_to_crashed_nodes(prop, views):
+        elif _is_cluster_goal(prop) and (prop in unaware or _hiding(views)):
             form = by_running_nodes(prop, plan.protocol)
             forms.append(attrs.evolve(form, sees_last_values=bool(readers)))
         elif readers:
@@ -80,14 +95,11 @@ def _may_rest_on_a_crash(result: Result) -> bool:
     return True
 
 
-def _is_open_to_crashed_nodes(prop: Property, views: Sequence[Any]) -> bool:
-    """Whether it is a goal that a crashed node could meet for the cluster."""
-    declared = prop.declared
-    # A crashed node cannot meet the goal of another node.
-    is_goal = prop.kind == "reachable" or (asks_for_progress(prop) and declared.over != "process")
-    if declared.blind or not is_goal:
+def _is_cluster_goal(prop: Property) -> bool:
+    """Whether it is a goal that one node can meet for the others."""
+    if prop.declared.blind:
         return False
-    return bool(_hiding(views)) or not notices_crashes(prop, views)
+    return prop.kind == "reachable" or (asks_for_progress(prop) and prop.declared.over != "process")
 
 
 def _second_plan(plan: Plan, report: Report, forms: tuple[Property, ...]) -> Plan:

@@ -72,13 +72,15 @@ def why_exempt(plan: Plan, system: System, exploration: Exploration, prop: Prope
     stays_cut = coverage.get("cut") and not coverage.get("heal")
     if stays_cut and all(is_exempt(Situation(cut=pairs)) for pairs in system.cuts(start)):
         return f"it applies after a partition heals, and none does with --heal {environment.heal}"
-    # A deep check has a row with restarts, and names the exempt properties of each other row.
-    if plan.request.is_deep or (environment.budget.restarts and coverage.get("restart")):
+    if plan.request.is_deep:
+        # It has a row with restarts, and names the exempt properties of each other row.
         return ""
+    ids = system.model_cache.ids
+    returning = {id for id, _ in start.allowed_faults("restarts", ids) if coverage.get("restart")}
     for fault in (each for each in FAULTS if each.effect == "crashes" and coverage.get(each.step)):
-        # A node whose disk has failed counts as down.
-        ids = [id for id, _ in start.allowed_faults(fault.budget, system.model_cache.ids)]
-        if all(is_exempt(Situation(down=frozenset([id]))) for id in ids):
-            fix = "no node restarts" if environment.budget.restarts else "add --restarts 1"
-            return f"every run with {fault.words} is exempt from it until a node restarts: {fix}"
+        for id, _ in start.allowed_faults(fault.budget, ids):
+            # A node whose disk has failed counts as down.
+            if id not in returning and is_exempt(Situation(down=frozenset([id]))):
+                fix = "it never does" if environment.budget.restarts else "add --restarts 1"
+                return f"every run with {fault.words} of {id} is exempt until that node restarts: {fix}"
     return ""

@@ -1,5 +1,7 @@
 """A property does not hold if it depends on what a crashed node shows, and cannot tell the crash."""
 
+from enum import Enum, auto
+
 import pytest
 from attrs import evolve, frozen
 
@@ -219,7 +221,7 @@ def test_the_field_of_a_standard_view_must_be_read(goal):
 @frozen
 class Server:
     id: sb.Id
-    role: str
+    role: object
     has_looked: bool = False
     up: bool = True
 
@@ -240,6 +242,43 @@ def test_the_role_of_one_of_two_nodes_is_not_taken_for_its_disk():
             return sb.Outcome(evolve(s, has_looked=True))
 
     assert sb.check(Pair(nodes=2), crashes=1).verdict == "undetermined"
+
+
+class Role(Enum):
+    PRIMARY = auto()
+    BACKUP = auto()
+
+
+@pytest.mark.parametrize("fails_over", [False, True])
+@pytest.mark.parametrize(
+    ("office", "other", "is_office"),
+    [
+        (Role.PRIMARY, Role.BACKUP, lambda role: role is not Role.BACKUP),
+        ("active", "standby", lambda role: role == "active"),
+        (False, True, lambda is_demoted: not is_demoted),
+        (1, 0, lambda tokens: tokens > 0),
+    ],
+)
+def test_a_goal_that_needs_both_places_may_not_need_the_crashed_one(
+    office, other, is_office, fails_over
+):
+    @sb.at_rest
+    def has_primary(nodes):
+        first, second = nodes
+        return is_office(first.role) or is_office(second.role)
+
+    class Pair(sb.Protocol):
+        properties = (has_primary,)
+
+        def initial(self, id):
+            return Server(id, office if id.number == 1 else other)
+
+        @sb.poll(reply=lambda s: s.id)
+        def look(self, s, replies):
+            role = office if fails_over and not replies else s.role
+            return sb.Outcome(evolve(s, role=role, has_looked=True))
+
+    assert sb.check(Pair(nodes=2), crashes=1).verdict == ("holds" if fails_over else "undetermined")
 
 
 @frozen

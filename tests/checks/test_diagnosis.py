@@ -46,14 +46,17 @@ def offered(command):
 # -- progress --------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize(("reduce", "is_announced"), [((), True), (("dead-messages",), False)])
-def test_a_violation_is_announced_only_if_no_pass_can_withdraw_it(reduce, is_announced):
+@pytest.mark.parametrize(
+    ("fault", "reduce", "is_announced"),
+    [("crashes", (), True), ("pauses", ("dead-messages",), False)],
+)
+def test_a_violation_is_announced_only_if_no_pass_can_withdraw_it(fault, reduce, is_announced):
     @splitbrain.invariant()
     def nobody_stands(nodes):
         """The first step violates this."""
         return not any(node.stands for node in nodes)
 
-    plan = plan_of(ticking(0, lambda x: 1 - x, nobody_stands), crashes=1)
+    plan = plan_of(ticking(0, lambda x: 1 - x, nobody_stands), **{fault: 1})
     announced = set()
     plan = plan.searched(until="decided", engine="reference", reduce=frozenset(reduce))
     check(plan, lambda counts: announced.add(counts.violated))

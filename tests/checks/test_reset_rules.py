@@ -5,6 +5,8 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.checks import crashed_nodes
+from splitbrain.properties.atomic_commit import consistent
+from splitbrain.properties.views.transactions import TransactionView
 from splitbrain.traces.render import render
 from tests.support.counting import engines
 
@@ -231,3 +233,26 @@ def test_a_history_of_safety_may_not_forget_a_crashed_node():
         return len({decision for _, decision in seen} - {None}) <= 1
 
     assert sb.check(solo(agree_now)).verdict == "undetermined"
+
+
+def test_a_history_of_safety_may_not_take_a_reset_for_an_event_either():
+    @sb.invariant(folds=[sb.history(False)(ends)])
+    def is_idle_only_when_done(nodes, finished):
+        return finished or all(node.is_busy or not node.has_taken or not node.up for node in nodes)
+
+    class Safe(type(queue(ends, "always"))):
+        properties = (is_idle_only_when_done,)
+
+    assert sb.check(Safe(), crashes=1, restarts=1).verdict == "undetermined"
+
+
+def test_a_goal_may_not_need_that_event_without_a_restart():
+    assert sb.check(queue(ends, "always"), crashes=1).verdict == "undetermined"
+
+
+def test_a_shipped_agreement_may_not_rest_on_an_erased_decision():
+    class Committing(type(solo(consistent))):
+        def view(self, s):
+            return TransactionView(id=s.id, decision={1: "committed", 2: "aborted"}.get(s.decision))
+
+    assert sb.check(Committing()).verdict == "undetermined"

@@ -36,6 +36,7 @@ class Running(sb.Protocol):
     [
         ("with-all-nodes", {"crashes": 1}, "vacuous"),
         ("with-all-nodes", {"crashes": 1, "restarts": 1}, "holds"),
+        ("with-all-nodes", {"crashes": 1, "restarts": {"n2": 1}}, "vacuous"),
         ("with-all-nodes", {"failed_disks": 1}, "vacuous"),
         ("with-all-nodes", {"partitions": 1, "heal": "never"}, "vacuous"),
         ("with-all-nodes", {"partitions": 1}, "holds"),

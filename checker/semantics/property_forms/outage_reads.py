@@ -9,8 +9,7 @@ from splitbrain.semantics.calls.process_views import hides_crash, marked_down
 from splitbrain.semantics.calls.references import References
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import projection_key
-from splitbrain.spec.ownership import BY_LOCATION, Owner
-from splitbrain.spec.properties import Fold, Property
+from splitbrain.spec.properties import Fold
 from splitbrain.spec.refinement import Refinement
 
 #: The attributes of `world` and `action` that show a crash.
@@ -27,30 +26,19 @@ def sample_views(model: ModelCache) -> list[Any]:
 
 
 def notices_crashes(declaration: Declaration, views: Collection[Any]) -> bool:
-    """Whether its code reads `up`, which one of these views has, or another sign of a crash.
-
-    A shipped function is written for crashes, and the specification of a refinement judges each reset.
-    """
+    """Whether its code reads `up`, which one of these views has, or another sign of a crash."""
+    if isinstance(declaration, Refinement):
+        # Its specification judges each reset.
+        return True
     function = (
         declaration.update if isinstance(declaration, Fold) else declaration.declared.function
     )
-    if (
-        isinstance(declaration, Refinement)
-        or BY_LOCATION.owner(function.__module__ or "") is Owner.SHIPPED
-    ):
-        return True
     # An f-string only explains a violation.
     names = References([function, *map(type, views)]).names_outside_text
     words = () if isinstance(declaration, Fold) else declaration.declared.words
     if any(names & _SIGNS.get(word, set()) for word in words):
         return True
     return "up" in names and not all(hides_crash(marked_down(view)) for view in views)
-
-
-def unaware_parts(prop: Property, views: Collection[Any]) -> list[Declaration]:
-    """The property and its histories, without those that notice crashes or get no view."""
-    parts = prop.folds if prop.declared.blind else (prop, *prop.folds)
-    return [part for part in parts if not notices_crashes(part, views)]
 
 
 def sees_a_reset(system: System, declaration: Declaration) -> bool:

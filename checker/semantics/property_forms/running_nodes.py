@@ -9,12 +9,14 @@ form needs the goal to be true as written, and in two edited clusters:
    This finds "whom a node follows, leads".
 2. **The crashed nodes are absent.** This also finds a leader whose office is durable. A goal such as
    `a, b, c = nodes` needs all places, and gets views with only neutral fields in those of the crashed.
+   It must then also stay true if any one volatile field of a crashed node has another value.
    If the views have a field `up`, the goal may still read their disks.
 """
 
 from collections import Counter
-from collections.abc import Mapping, Set
+from collections.abc import Iterator, Mapping, Sequence, Set
 from contextlib import suppress
+from enum import Enum
 from functools import cached_property, update_wrapper
 from types import SimpleNamespace
 from typing import Any
@@ -25,6 +27,7 @@ from splitbrain.semantics.calls.handlers import ModelCache
 from splitbrain.semantics.calls.process_views import hides_crash
 from splitbrain.semantics.property_forms.excuses import observation, taking_world
 from splitbrain.semantics.property_forms.outage_reads import notices_crashes
+from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.ownership import BY_LOCATION, Owner
 from splitbrain.spec.properties import Observation, Property
 from splitbrain.spec.protocol import Protocol
@@ -91,7 +94,11 @@ class MetByRunningNodes:
         # A goal that skips `world.down` itself may still count all places for a majority.
         if is_true is None or "world" in self._prop.declared.words:
             blank = {at: self._neutral(id, views[at], kept[at]) for at, id in crashed.items()}
-            return bool(self._is_true(seen, blank))
+            variants = (
+                each for at, id in crashed.items() for each in self._variants(at, id, views)
+            )
+            is_steady = all(self._is_true(seen, each) is not False for each in variants)
+            return is_steady and bool(self._is_true(seen, blank))
         # The places have moved. A goal such as `nodes[1].done` may read no crashed node at all.
         unreadable = {at: _with_only(id, views[at], kept[at]) for at, id in crashed.items()}
         return all(map(has_fields, views)) and bool(self._is_true(seen, unreadable))
@@ -117,6 +124,25 @@ class MetByRunningNodes:
             return {name for name in names - volatile if fields[name] is not True} | {"up"}
         return (names | (fields.keys() & _fields(local).keys())) - volatile | {"up"}
 
+    def _variants(self, at: int, id: Id, views: Sequence[Any]) -> Iterator[dict[int, Any]]:
+        """The view of a crashed node with another value in one volatile field, by its place."""
+        fields = _fields(views[at])
+        for name in sorted(fields.keys() - self._disk(id, views[at]) - {"id"}):
+            shown = [_fields(view)[name] for view in views if name in _fields(view)]
+            for value in (*shown, *self._values_like(fields[name])):
+                with suppress(Exception):
+                    # A validator may refuse the value.
+                    yield {at: _changed(views[at], {name: value})}
+
+    def _values_like(self, value: Any) -> Sequence[Any]:
+        if isinstance(value, bool):
+            return [not value]
+        if isinstance(value, Id):
+            return self._ids
+        if isinstance(value, Enum):
+            return [*type(value)]
+        return [type(value)()] if type(value) in (int, str, tuple, frozenset, FrozenDict) else []
+
     def _neutral(self, id: Id, view: Any, kept: Set[str]) -> Any:
         initial = self._initial_fields[id]
         peers = [fields for peer, fields in self._initial_fields.items() if peer.kind == id.kind]
@@ -127,9 +153,7 @@ class MetByRunningNodes:
             counts = Counter(fields[name] for fields in peers if name in fields)
             usual = max([initial[name], *counts], key=counts.__getitem__)
             changes[name] = False if usual is True or value is True else usual
-        if not has_fields(view):
-            return changes.get(_WHOLE, view)
-        return attrs.evolve(view, **changes) if is_record(type(view)) else view._replace(**changes)
+        return _changed(view, changes)
 
     @cached_property
     def _model(self) -> ModelCache:
@@ -140,6 +164,12 @@ class MetByRunningNodes:
         """Those of the view of each process, in the state to which a crash resets it."""
         model = self._model
         return {id: _fields(model.view(model.beginnings.boot(id)[0])) for id in self._ids}
+
+
+def _changed(view: Any, changes: Mapping[str, Any]) -> Any:
+    if not has_fields(view):
+        return changes.get(_WHOLE, view)
+    return attrs.evolve(view, **changes) if is_record(type(view)) else view._replace(**changes)
 
 
 def _with_only(id: Id, view: Any, names: Set[str]) -> Any:
