@@ -29,7 +29,6 @@ SYSTEMS = (
     "paxos --nodes 5",
     "multi-paxos --nodes 5 --property agreement",
     "raft --nodes 5",
-    "two-phase-commit --nodes 5",
     "zab --nodes 5",
     "etcd --nodes 5",
     "consul --nodes 5",

@@ -328,3 +328,27 @@ class Unfailing(type(standby(sb.at_rest(holds="with-majority")(has_leader)))):
 def test_a_deep_check_does_not_pass():
     report = sb.deep_check(Unfailing(), partitions=0, pauses=0, drops=0, workers=1)
     assert (report.grades["base"], report.verdict) == ("holds", "undetermined")
+
+
+def by_index(nodes):
+    return any(nodes[node.role.number - 1].role == node.role for node in nodes)
+
+
+def by_id(nodes):
+    leaders = {node.id: node.role for node in nodes}
+    return any(leaders[leader] == leader for leader in leaders.values())
+
+
+@pytest.mark.parametrize("goal", [by_index, by_id])
+def test_a_leader_that_is_looked_up_must_be_running(goal):
+    class Following(sb.Protocol):
+        properties = (sb.at_rest(goal),)
+
+        def initial(self, id):
+            return Server(id, role=sb.Id("n", 1))
+
+        @sb.timeout
+        def look(self, s):
+            return sb.Outcome(evolve(s, has_looked=True))
+
+    assert sb.check(Following(), crashes=1).verdict == "undetermined"

@@ -48,6 +48,16 @@ def has_fields(view: Any) -> bool:
     return _WHOLE not in _fields(view)
 
 
+class _Views(tuple[Any, ...]):
+    """Notes whether a goal picks a view by its place."""
+
+    is_indexed = False
+
+    def __getitem__(self, index: Any) -> Any:
+        self.is_indexed = True
+        return super().__getitem__(index)
+
+
 class MetByRunningNodes:
     """The function of that form."""
 
@@ -83,10 +93,11 @@ class MetByRunningNodes:
 
     def _is_true_without(self, seen: Observation, crashed: Mapping[int, Id]) -> bool:
         views = seen.views
-        running = tuple(view for at, view in enumerate(views) if at not in crashed)
+        running = _Views(view for at, view in enumerate(views) if at not in crashed)
         is_true = self._is_true(seen._replace(views=running), {})
         if is_true:
-            return True
+            # With an index, the goal may have taken another node for a crashed one.
+            return not running.is_indexed or self._is_steady(seen, crashed)
         kept = {
             at: set() if hides_crash(views[at]) else self._disk(id, views[at])
             for at, id in crashed.items()
@@ -94,20 +105,25 @@ class MetByRunningNodes:
         # A goal that skips `world.down` itself may still count all places for a majority.
         if is_true is None or "world" in self._prop.declared.words:
             blank = {at: self._neutral(id, views[at], kept[at]) for at, id in crashed.items()}
-            variants = (
-                each for at, id in crashed.items() for each in self._variants(at, id, views)
-            )
-            is_steady = all(self._is_true(seen, each) is not False for each in variants)
-            return is_steady and bool(self._is_true(seen, blank))
+            return self._is_steady(seen, crashed) and bool(self._is_true(seen, blank))
         # The places have moved. A goal such as `nodes[1].done` may read no crashed node at all.
         unreadable = {at: _with_only(id, views[at], kept[at]) for at, id in crashed.items()}
         return all(map(has_fields, views)) and bool(self._is_true(seen, unreadable))
 
+    def _is_steady(self, seen: Observation, crashed: Mapping[int, Id]) -> bool:
+        """Whether no other value in a volatile field of a crashed node makes the goal false."""
+        variants = (
+            each for at, id in crashed.items() for each in self._variants(at, id, seen.views)
+        )
+        return all(self._is_true(seen, each) is not False for each in variants)
+
     def _is_true(self, seen: Observation, replaced: Mapping[int, Any]) -> bool | None:
         """None if the goal was not written for these views, which no run has."""
-        views = tuple(replaced.get(at, view) for at, view in enumerate(seen.views))
+        if replaced:
+            views = tuple(replaced.get(at, view) for at, view in enumerate(seen.views))
+            seen = seen._replace(views=views)
         with suppress(Exception):
-            return seen._replace(views=views).value_of(self._prop.declared) is True
+            return seen.value_of(self._prop.declared) is True
         return None
 
     def _disk(self, id: Id, view: Any) -> set[str]:
