@@ -52,7 +52,7 @@ class Node:
 @at_rest(holds="always")
 def no_lasting_split_brain(nodes):
     """When the elections are over, at most one node leads."""
-    leaders = [node.id for node in nodes if node.leader == node.id]
+    leaders = [node.id for node in nodes if node.up and node.leader == node.id]
     return len(leaders) < 2 or f"{leaders[0]} and {leaders[1]} both lead"
 
 
