@@ -49,7 +49,7 @@ def _unaware_parts(protocol: Protocol, prop: Property, views: Sequence[Any]) -> 
     # A release tests its own models, whose cached tables have no record of their crashes.
     if is_shipped_check(protocol, [prop]):
         return []
-    parts = prop.folds if prop.declared.blind else (prop, *prop.folds)
+    parts: list[Declaration] = [*prop.folds] if prop.declared.blind else [prop, *prop.folds]
     return [part for part in parts if not notices_crashes(part, views)]
 
 

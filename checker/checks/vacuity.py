@@ -77,7 +77,8 @@ def why_exempt(plan: Plan, system: System, exploration: Exploration, prop: Prope
         return ""
     ids = system.model_cache.ids
     returning = {id for id, _ in start.allowed_faults("restarts", ids) if coverage.get("restart")}
-    for fault in (each for each in FAULTS if each.effect == "crashes" and coverage.get(each.step)):
+    taken = [each for each in FAULTS if each.step and coverage.get(each.step)]
+    for fault in (each for each in taken if each.effect == "crashes"):
         for id, _ in start.allowed_faults(fault.budget, ids):
             # A node whose disk has failed counts as down.
             if id not in returning and is_exempt(Situation(down=frozenset([id]))):

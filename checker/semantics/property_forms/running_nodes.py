@@ -129,7 +129,7 @@ class MetByRunningNodes:
     def _disk(self, id: Id, view: Any) -> set[str]:
         """The fields in the view of a crashed node that have outlasted the crash."""
         local = self._model.beginnings.boot(id)[0]
-        volatile = {field.name for field in volatile_fields(type(local))}
+        volatile = {field.name for field in volatile_fields(local.__class__)}
         initial = self._initial_fields[id]
         fields = _fields(view)
         names = {name for name in fields if name not in initial or fields[name] != initial[name]}
