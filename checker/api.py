@@ -125,7 +125,7 @@ class CheckReport:
         self._raise_violation()
         self._warn_of_doubts()
         if self.verdict is not Verdict.HOLDS:
-            from splitbrain.runs.explanations.undecided import open_goal_lines
+            from splitbrain.runs.open_goals import open_goal_lines
 
             failed = [r for r in self.report.results if r.verdict is not Verdict.HOLDS]
             lines = [f"{r.property.name} is {r.verdict}: {r.reason}" for r in failed]

@@ -47,7 +47,7 @@ from splitbrain.deep.table import Table
 from splitbrain.deep.wording import TEXT_WORDS, failure_text, row_detail
 from splitbrain.errors import UsageError
 from splitbrain.runs.comparisons.comparison import record_compared
-from splitbrain.runs.explanations.undecided import open_goal_lines
+from splitbrain.runs.open_goals import open_goal_lines
 from splitbrain.search.sources import is_shipped
 from splitbrain.traces.characters import printable
 from splitbrain.traces.formats import itf

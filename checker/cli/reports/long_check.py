@@ -92,7 +92,7 @@ def _goal_advice(report: Report) -> Iterator[str]:
         return
     # Imported late, for the start-up time of other checks.
     from splitbrain.checks.diagnosis.outages import outage_remarks
-    from splitbrain.runs.explanations.undecided import open_goal_lines
+    from splitbrain.runs.open_goals import open_goal_lines
 
     yield from open_goal_lines(report)
     yield from outage_remarks((report, result) for result in report.results)
