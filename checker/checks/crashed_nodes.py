@@ -46,7 +46,7 @@ def examine_resets(task: Task) -> None:
 
 def _unaware_parts(protocol: Protocol, prop: Property, views: Sequence[Any]) -> list[Declaration]:
     """The property and its histories, without those that notice crashes or get no view."""
-    # A release tests its own models, whose cached tables have no record of their crashes.
+    # Such a check may use cached tables, which have no record of its crashes.
     if is_shipped_check(protocol, [prop]):
         return []
     parts: list[Declaration] = [*prop.folds] if prop.declared.blind else [prop, *prop.folds]

@@ -51,6 +51,14 @@ def test_a_fault_whose_runs_are_all_exempt_is_not_checked(kind, holds, scope, ve
     assert sb.check(Exempt(nodes=2), **scope).verdict == verdict
 
 
+@pytest.mark.parametrize(("heal", "verdict"), [("never", "vacuous"), ("any", "holds")])
+def test_a_property_of_healed_networks_needs_a_healing(heal, verdict):
+    class Healed(Running):
+        properties = (sb.at_rest(healed=True)(some_node_has_run),)
+
+    assert sb.check(Healed(nodes=2), partitions=1, heal=heal).verdict == verdict
+
+
 def test_a_crash_that_leaves_a_majority_is_checked():
     class Majority(Running):
         properties = (sb.at_rest(holds="with-majority")(some_node_has_run),)
