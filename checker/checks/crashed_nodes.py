@@ -126,8 +126,9 @@ def _confirmed(
     if is_decided:
         fix = _fix(views, "test `up` wherever a node must be running")
         reason = (
-            f"it may be true only because of what a crashed node shows: {fix}. If a value must still"
-            " count after a crash, as a decision must, record it in a history instead"
+            "it may be true only because of what a crashed node shows. If a value must still count"
+            " after a crash, as a decision must, record it in a history, because testing `up` would"
+            f" hide it. Otherwise {fix}"
         )
     holding = {each.property for each in again.results if each.verdict is Verdict.HOLDS}
     doubted = [form.origin for form in forms if form.origin and form not in holding]

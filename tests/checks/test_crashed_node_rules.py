@@ -215,7 +215,7 @@ def test_the_field_of_a_standard_view_must_be_read(goal):
 
     (result,) = sb.check(Standard()).report.results
     assert result.verdict == "undetermined"
-    assert "shows: test `up` wherever" in result.reason
+    assert "Otherwise test `up` wherever" in result.reason
 
 
 @frozen
