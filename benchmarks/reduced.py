@@ -21,7 +21,7 @@ from benchmarks.tools import COMMAND, ROOT, SPIN_DEPTH
 Lines = Iterator[tuple[str, ...]]
 
 
-OPTIONS = "--workers=1", "--no-cache", "--json"
+OPTIONS = "--workers=1", "--json"
 #: The runs behind each ratio.
 ROUNDS = 3
 SYSTEMS = (
@@ -88,7 +88,7 @@ def automatic() -> Lines:
 
 def _text_check(*arguments: str) -> Ran:
     """Run a check that must hold, with the text report and the default number of workers."""
-    ran = run([sys.executable, "-c", COMMAND, "check", *arguments, "--no-cache"], ROOT)
+    ran = run([sys.executable, "-c", COMMAND, "check", *arguments], ROOT)
     if ran.code:
         raise click.ClickException(f"{' '.join(arguments)}: exit {ran.code}: {ran.err}")
     return ran

@@ -28,8 +28,8 @@ TWICE = '"$@" >/dev/null & other=$!; "$@"; code=$?; wait $other && exit $code'
 
 
 def uncached(command: list[str], before: Path | None) -> list[str]:
-    """A check that uses no cached tables. Early releases lack --no-cache."""
-    return ["env", f"XDG_CACHE_HOME={os.devnull}", *command] if before else [*command, "--no-cache"]
+    """A check that uses no cached tables, which releases up to 0.12.0 have."""
+    return ["env", f"XDG_CACHE_HOME={os.devnull}", *command] if before else command
 
 
 class ToolError(Exception):
@@ -98,7 +98,7 @@ class Splitbrain:
         return size.orbits if self.symmetry else size.distinct
 
     def prepare(self, size: Size, place: Path) -> list[str]:
-        """Kernels are compiled beforehand. Tables are not cached: every run is a first check."""
+        """Kernels are compiled beforehand. Every run is a first check."""
         command = [str(self.before or sys.executable), "-c", COMMAND, "check", size.model]
         command += [*size.options, "--engine", self.engine, "--no-reduce", "--json"]
         if self.progress:

@@ -38,7 +38,7 @@ def _check(arguments: str, workers: int = 1) -> Ran:
     start = [sys.executable, "-c", COMMAND]
     run([*start, "warmup"], ROOT)
     command = [*start, "check", *arguments.split(), f"--workers={workers}", "--json"]
-    ran = run([*command, "--no-cache"], ROOT)
+    ran = run(command, ROOT)
     if ran.code not in (0, 20):
         raise ToolError(f"{arguments}: exit {ran.code}: {ran.err}")
     return ran

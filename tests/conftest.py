@@ -140,7 +140,7 @@ def shared_results(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture(autouse=True)
 def no_cache(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Disable cached tables, because a test may have patched the model."""
+    """Disable cached results, because a test may have patched the model."""
     monkeypatch.setenv("XDG_CACHE_HOME", os.devnull)
     # On Windows, platformdirs reads this instead. No folder can be created in a file.
     monkeypatch.setenv("WIN_PD_OVERRIDE_LOCAL_APPDATA", __file__)

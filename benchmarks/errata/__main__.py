@@ -90,7 +90,7 @@ def search_options(search: str, row: Row, seed: int) -> list[str]:
 
 def seconds_to_violation(arguments: list[str], cpu_seconds: int, exit_code: int) -> float | None:
     """The CPU time of a check; None unless it ends with this exit code."""
-    command = [sys.executable, "-m", "splitbrain", "check", *arguments, "--workers=1", "--no-cache"]
+    command = [sys.executable, "-m", "splitbrain", "check", *arguments, "--workers=1"]
     process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     resource.prlimit(process.pid, resource.RLIMIT_CPU, (cpu_seconds, cpu_seconds))
     _, status, usage = os.wait4(process.pid, 0)

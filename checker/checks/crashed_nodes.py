@@ -107,8 +107,8 @@ def _second_plan(plan: Plan, report: Report, forms: tuple[Property, ...]) -> Pla
     if report.exploration.complete:
         # The user has chosen these for the states that the report counts, which were finite.
         limits = attrs.evolve(limits, states=None, depth=None)
-    # The checkpoint and the cached tables belong to the first search.
-    options = {"until": "decided", "checkpoints": None, "cache": False, "limits": limits}
+    # The checkpoint belongs to the first search.
+    options = {"until": "decided", "checkpoints": None, "limits": limits}
     return attrs.evolve(plan, properties=forms).searched(**options)
 
 

@@ -85,11 +85,8 @@ def examine_second_copies(task: Task) -> None:
     """After a complete search, spare its properties the second search if that is needless."""
     if not task.examines_second_copies:
         return
-    system = task.system
-    if system.second_copies_can_matter is None:
-        renamings = task.symmetry.renamings if task.symmetry else ()
-        system.second_copies_can_matter = second_copies_can_matter(system, renamings)
-    if not system.second_copies_can_matter:
+    renamings = task.symmetry.renamings if task.symmetry else ()
+    if not second_copies_can_matter(task.system, renamings):
         task.tally.need_no_second_copy |= {prop.name for prop in task.properties}
 
 

@@ -68,7 +68,6 @@ def new_task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, be
         reductions=search.reductions,
         symmetry=symmetry,
         coverage=(*system.event_names.of_handlers.values(), *allowed_faults(system)),
-        unsaved=[] if request.cache and request.loaded_at is not None else None,
     )
 
 
@@ -106,9 +105,6 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
         confirmed.exploration = exploration
     if exploration.complete:
         task.tally.complete_systems |= {prop.name: system for prop in plan.properties}
-    if exploration is found.exploration and not (exploration.failure or exploration.interrupted):
-        for save in task.unsaved or ():
-            save()
     return Report(
         plan,
         system,

@@ -27,8 +27,7 @@ def with_refinements(
             runs |= dict.fromkeys(monitor.on_start(state), start)
     if ends := runs and task.request.until == "violated":
         task = task.limited(attrs.evolve(task.request.limits, states=1, walks=1))
-    # Cached tables do not record whether the mapped state has changed.
-    found = run(plan, task._replace(unsaved=None))
+    found = run(plan, task)
     exploration = found.exploration
     found.monitor.decided |= monitor.decided
     task.tally.uncover(runs)

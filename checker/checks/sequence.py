@@ -349,7 +349,7 @@ class SearchSequence:
         """A new system, or that of the plain search with its memoised calls."""
         earlier = self._outgrown
         # The other reductions derive their assumptions from all calls so far. With those of the plain
-        # search, their counts would depend on the table cache.
+        # search, their counts would depend on how far it came.
         may_reuse = search.reductions <= {SYMMETRY} and not self._dropped
         if earlier and may_reuse and earlier.plan.properties == plan.properties:
             return earlier.system

@@ -104,8 +104,8 @@ def check_from(
         raise UnsoundError(
             f"the run ends in a panic ({panic}), so it cannot be continued: remove its last step"
         )
-    # The key of the table cache does not include the initial states. The run has taken steps already.
-    fields = attrs.asdict(plan.searched(cache=False, may_be_idle=True), recurse=False)
+    # The run has taken steps already.
+    fields = attrs.asdict(plan.searched(may_be_idle=True), recurse=False)
     monitor = Monitor(whole, (), whole.folds)
     states = [state for _, state in prefix]
     # The goal of a cause that is still unanswered must be reached from the end of the run.

@@ -46,10 +46,7 @@ class SearchRequest:
     livelocks: bool = False
     #: The checkpoints of a breadth-first search by the table engine.
     checkpoints: CheckpointPolicy | None = None
-    #: The `time.time` before the model's source was loaded. The table engine uses its disk cache
-    #: only if this is known.
-    loaded_at: float | None = None
-    #: Whether the tables of a shipped model may be read from and written to the disk cache.
+    #: Whether a failure table may read and write cached results.
     cache: bool = True
     #: Lets a breadth-first search by the table engine continue on disk or on a cluster.
     sharding: Sharding | None = None

@@ -84,8 +84,6 @@ class System:
         self.dead_messages: DeadMessages | None = None
         #: Whether such a search also takes echoes at once.
         self.takes_echoes = False
-        #: See `second_copies.py`; None until a complete search or the table cache has told.
-        self.second_copies_can_matter: bool | None = None
         #: The lanes: those of processes, then those of shared components.
         self.ids = (*self.model_cache.ids, *self.model_cache.components)
         #: The state constraints. A state that violates one is not expanded.

@@ -16,7 +16,7 @@ confirms each hit on the real values.
 - `kernels/` has the compiled functions: successors, canonical forms, the visited set and
   properties.
 - `tabulate/` fills table entries by calling the model and its properties.
-- `search/` drives the kernels, threads, checkpoints and the table cache.
+- `search/` drives the kernels, threads and checkpoints.
 - `shards/` continues a breadth-first search on disk or on a Ray cluster.
 """
 

@@ -15,10 +15,8 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.table.encoding.capacities import NORMAL, Capacities
-from splitbrain.table.search.base import SearchContext, TableSearch, Workspace, run_search
+from splitbrain.table.search.base import SearchContext, TableSearch, run_search
 from splitbrain.table.search.rest import find_rest
-from splitbrain.table.search.table_files import TableFile
-from splitbrain.table.tabulate.properties import PropertyTables
 from splitbrain.table.tabulate.tables import SystemTables
 
 if TYPE_CHECKING:
@@ -59,29 +57,22 @@ class TableExplorer:
         watchdog: Watchdog | None = None,
         enough: Callable[[int], StopReason | None] | None = None,
         capacities: Capacities = NORMAL,
-        file: TableFile | None = None,
         earlier_tables: SystemTables | None = None,
     ) -> None:
         """For the other arguments, see the reference `Explorer`.
 
         Args:
-            file: The table cache, if any.
             earlier_tables: Those of an earlier pass of the same search.
         """
         limits = request.limits
         self.monitor = monitor
         self.counts = Counts()
-        self._file = file
-        self._tables: PropertyTables | None = None
+        #: The tables, once the search has run.
+        self.tables: SystemTables | None = None
         self._context = SearchContext(
             system, monitor, request, symmetry, progress,
             watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities, earlier_tables,
         )  # fmt: skip
-
-    @property
-    def tables(self) -> SystemTables | None:
-        """The tables, once the search has run."""
-        return self._tables.tables if self._tables else None
 
     def begin(self) -> TableSearch:
         """Create the search without running it."""
@@ -90,17 +81,6 @@ class TableExplorer:
 
             return ShardedSearch(self._context, self.counts)
         return self.kind(self._context.request.search)(self._context, self.counts)
-
-    def _prepare(self, workspace: Workspace) -> None:
-        """Load cached tables, if there are any."""
-        if self._file:
-            self._file.is_whole = False
-            self._file.restore(workspace)
-
-    def save(self) -> None:
-        """Cache the tables. Call this only after the model's results are confirmed."""
-        if self._file and self._tables:
-            self._file.save(self._tables)
 
     def _analyse(
         self, search: TableSearch, stopped: StopReason | None
@@ -148,15 +128,13 @@ class TableExplorer:
                 worlds = search.workspace.distinct_worlds()
                 self.counts.unspent = unspent_budgets(self._context.system, worlds)
             livelock = self._analyse(search, stopped)
-            if self._file:
-                self._file.finish(search.workspace)
             return stopped
 
-        found = run_search(search, finish, self._prepare)
+        found = run_search(search, finish)
         exploration = attrs.evolve(found, livelock=livelock)
         if sharded and sharded.is_detached:
             exploration = sharded.conclude(exploration)
-        self._tables = search.workspace.evaluation.tables
+        self.tables = search.workspace.tables
         # Break reference cycles, so that the states are freed before confirmation.
         vars(search.workspace).clear()
         vars(search).clear()

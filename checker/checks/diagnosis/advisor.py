@@ -80,7 +80,6 @@ class Advisor:
         variety = self.variety
         if not counts.state_at or counts.distinct < MIN_STATES or variety.states == SAMPLED_STATES:
             return False
-        # In ascending order, because cached tables recreate their objects in that order.
         variety.add(counts.state_at((variety.states + self._random.random()) / SAMPLED_STATES))
         return True
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import attrs
 
 from splitbrain.checks.execution import fallback
-from splitbrain.checks.execution.task import Task, with_file
+from splitbrain.checks.execution.task import Task
 from splitbrain.errors import KernelError
 from splitbrain.search.api import Counts, Enough, Exploration
 from splitbrain.search.monitor import Monitor
@@ -23,7 +23,6 @@ from splitbrain.semantics.stop_reason import StopReason
 if TYPE_CHECKING:
     from splitbrain.search.reference import ReferenceSearch
     from splitbrain.table.explorer import TableExplorer
-    from splitbrain.table.search.table_files import TableFile
     from splitbrain.table.tabulate.tables import SystemTables
 
 #: The states, or random steps, before the table engine takes over. Loading it takes about as long.
@@ -210,12 +209,7 @@ def _meanwhile(task: Task, draft: bool) -> SearchResult | None:
 
 
 def _tables(task: Task) -> SearchResult:
-    return with_file(task, partial(_search_tables, task))
-
-
-def _search_tables(task: Task, file: TableFile | None) -> SearchResult:
     from splitbrain.table.explorer import TableExplorer
-    from splitbrain.table.tabulate.snapshot import OutdatedError
 
     monitor = task.monitor()
     workers = task.request.workers if task.request.has_levels else 1
@@ -228,16 +222,9 @@ def _search_tables(task: Task, file: TableFile | None) -> SearchResult:
         progress=task.progress_of(monitor),
         watchdog=task.watchdog,
         enough=after_level(task, side_hunt),
-        file=file,
         earlier_tables=task.earlier_tables,
     )
-    if task.unsaved is not None:
-        task.unsaved.append(explorer.save)
     exploration = _explored(task, explorer, side_hunt)
-    lacks_answer = task.examines_second_copies and task.system.second_copies_can_matter is None
-    if lacks_answer and exploration.complete and file and file.is_restored:
-        # The file is of an incomplete search, and has none of the calls that the answer needs.
-        raise OutdatedError
     tables = explorer.tables if task.needs_passes else None
     return SearchResult(exploration, monitor, "table", workers, tables=tables)
 

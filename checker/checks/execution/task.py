@@ -1,4 +1,4 @@
-"""A search before an engine is chosen, and the file that caches its tables."""
+"""A search before an engine is chosen."""
 
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
@@ -21,7 +21,6 @@ from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import Property
 
 if TYPE_CHECKING:
-    from splitbrain.table.search.table_files import TableFile
     from splitbrain.table.tabulate.tables import SystemTables
 
 
@@ -38,8 +37,6 @@ class Task(NamedTuple):
     progress: Progress | None = None
     #: The actions to report even if never taken.
     coverage: tuple[str, ...] = ()
-    #: Collects callbacks that cache the tables after confirmation; None disables the cache.
-    unsaved: list[Callable[[], None]] | None = None
     #: They hunt beside a breadth-first search.
     walkers: SideWalkers | None = None
     #: Given the number of states after each level, whether another search should take over.
@@ -176,20 +173,3 @@ class Task(NamedTuple):
         monitor = Monitor(self.system, self.properties, self.system.folds)
         monitor.seeks_suspects = self.request.seeks_suspects
         return monitor
-
-
-def with_file[T](task: Task, search: Callable[[TableFile | None], T]) -> T:
-    """Run a search with its table cache file, if it has one."""
-    # A sharded search writes checkpoints, which need the complete log of misses.
-    if task.unsaved is None or task.request.sharding:
-        return search(None)
-    from splitbrain.table.search.table_files import table_file
-    from splitbrain.table.tabulate.snapshot import OutdatedError
-
-    file = table_file(task.system, task.properties, task.request)
-    try:
-        return search(file)
-    except OutdatedError:
-        assert file is not None
-        file.is_outdated = True
-        return search(file)

@@ -2,8 +2,8 @@
 
 The decision counts the states after each level, and the distinct local states and histories in them,
 each of which needs table entries. Both counts are the same for both engines and any number of workers,
-whereas the number of calls to the model also depends on the table cache. A fixed sample of the states
-shows what removing dead messages would gain.
+unlike the number of calls to the model. A fixed sample of the states shows what removing dead messages
+would gain.
 """
 
 from collections.abc import Callable, Mapping, Sequence

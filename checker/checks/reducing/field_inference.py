@@ -11,7 +11,6 @@ import attrs
 from splitbrain.checks.execution.task import Task
 from splitbrain.errors import ModelError
 from splitbrain.search.request import DEFERRED_REPLIES
-from splitbrain.search.sources import is_shipped_check
 from splitbrain.semantics.calls.merged_views import Declaration, WrongGuessError, can_track_reads
 from splitbrain.semantics.calls.view_reads import can_be_recorded
 from splitbrain.semantics.system import System
@@ -84,9 +83,6 @@ def _candidates(task: Task) -> list[Declaration]:
         return [*(each for each in readers if "messages" not in each.words), *system.folds]
     if request.is_stored:
         # Only with symmetry does a resumed search test its guesses on the stored states again.
-        return []
-    if is_shipped_check(system.protocol, task.properties):
-        # The table cache has their results.
         return []
     if can_track_reads(task.properties, system.folds):
         return [each for each in asked if each.is_local]

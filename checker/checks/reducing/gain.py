@@ -49,8 +49,7 @@ def _gain(key: Callable[[ClusterState], Hashable], state_at: StateAt, states: in
     size = min(states, isqrt(2 * PAIRS_PER_STATE * states))
     if size < 2:
         return 1.0
-    # In ascending order, because cached tables recreate their objects in that order.
-    indices = sorted(Random(0).sample(range(states), size))
+    indices = Random(0).sample(range(states), size)
     classes = Counter(key(state_at((index + 0.5) / states)) for index in indices)
     equivalent_pairs = sum(comb(count, 2) for count in classes.values())
     return 1 + (states - 1) * equivalent_pairs / comb(size, 2)

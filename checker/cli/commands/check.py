@@ -292,7 +292,7 @@ def _final_plan(arguments: CheckArguments, selected: Selection) -> Plan:
         plan = attrs.evolve(plan, request=arguments.request)
     if storage.options:
         single_plan(selected)
-    plan = with_default_reductions(plan.searched(loaded_at=arguments.loaded_at), arguments.named)
+    plan = with_default_reductions(plan, arguments.named)
     return with_storage(plan, *storage)
 
 

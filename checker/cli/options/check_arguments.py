@@ -1,7 +1,6 @@
 """Parses the options of `splitbrain check`, and refuses those that conflict."""
 
 from pathlib import Path
-from time import time
 from typing import Any, NamedTuple
 
 import attrs
@@ -50,8 +49,6 @@ class CheckArguments:
     hunting: HuntOptions
     #: The `time.monotonic` value at which the command began, from which the time limit counts.
     begun: float | None
-    #: The `time.time` before the model is loaded.
-    loaded_at: float
     #: The files that the options name as inputs.
     inputs: list[str]
 
@@ -132,7 +129,6 @@ def parse_arguments(
         storage=storage,
         hunting=hunting,
         begun=click.get_current_context().obj,
-        loaded_at=time(),
         inputs=inputs,
         start=start,
         out=out,

@@ -124,7 +124,7 @@ _OPTIONS = [
     click.option(
         "--cache/--no-cache",
         default=True,
-        help="Reuse the tables of a shipped model from earlier checks. Other models are never cached.",
+        help="Reuse the results of a failure table from earlier checks.",
     ),
     click.option(
         "--profile",

@@ -1,6 +1,6 @@
 """The results of a model's handlers, computed once for each local state and event."""
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import cached_property, partial
 from itertools import chain
@@ -130,8 +130,6 @@ class ModelCache:
         self.harms_seen: dict[tuple[int, int], tuple[str, Any, Any]] = {}
         #: The states before and after each reset that a later event has made up for.
         self.delayed_resets: dict[int, tuple[Any, Any]] = {}
-        #: The reached limits that the table cache has recorded.
-        self.cached_limits: Collection[str] = ()
         self._in_order = in_order
         self.delays_resets = delays_resets
         self._memoise_deliveries(run)
@@ -278,7 +276,7 @@ class ModelCache:
         return tuple(
             name
             for name, limit in self._limits.items()
-            if name in self.cached_limits or not all(call[-1] for call in limit.results.values())
+            if not all(call[-1] for call in limit.results.values())
         )
 
     def views_have_own_ids(self) -> bool:

@@ -1,6 +1,6 @@
 """The tables of one system, which grow when an axis does."""
 
-from collections.abc import Mapping, Set
+from collections.abc import Set
 from math import prod
 from operator import mul
 from typing import Any
@@ -145,18 +145,6 @@ class Arena:
         }
         if larger:
             self.update(**self._lay_out(larger))
-
-    def contents(self) -> dict[str, memoryview]:
-        return {name: block.flat for name, block in self._blocks.items()}
-
-    def refill(self, sizes: dict[str, int], contents: Mapping[str, memoryview]) -> None:
-        """Load the bytes of cached tables whose axes have these sizes."""
-        self.sizes = dict(sizes)
-        for name, shape in self._shapes(sizes.keys()).items():
-            block = self._blocks[name] = Block("int32", *shape)
-            block.flat.cast("B")[:] = contents[name]
-            self._steps[name] = _steps(shape)
-        self.update(**self._blocks)
 
     def _shapes(self, changed: Set[str]) -> dict[str, tuple[int, ...]]:
         """The shapes of the tables that have one of these axes."""

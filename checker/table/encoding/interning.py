@@ -10,20 +10,10 @@ class TableLimitError(UsageError):
     """The model exceeds a limit of the tables. The reference engine has no such limit."""
 
 
-class InternedCount:
-    """The total number of items in the interners that share it."""
-
-    __slots__ = ("count",)
-
-    def __init__(self) -> None:
-        self.count = 0
-
-
 class IdentityInterner:
     """Numbers objects by identity. They must already be interned."""
 
-    def __init__(self, tally: InternedCount) -> None:
-        self._tally = tally
+    def __init__(self) -> None:
         self.items: list[Any] = []
         self._numbers: dict[int, int] = {}
 
@@ -32,17 +22,13 @@ class IdentityInterner:
         if found is None:
             found = self._numbers[id(item)] = len(self.items)
             self.items.append(item)
-            self._tally.count += 1
         return found
 
 
 class ValueInterner:
     """Numbers values by equality, or by equality of `key(value)`."""
 
-    def __init__(
-        self, tally: InternedCount, *first: Any, key: Callable[[Any], Any] | None = None
-    ) -> None:
-        self._tally = tally
+    def __init__(self, *first: Any, key: Callable[[Any], Any] | None = None) -> None:
         self._key = key
         self.items: list[Any] = []
         self._numbers: dict[Any, int] = {}
@@ -53,5 +39,4 @@ class ValueInterner:
         found = self._numbers.setdefault(self._key(item) if self._key else item, len(self.items))
         if found == len(self.items):
             self.items.append(item)
-            self._tally.count += 1
         return found

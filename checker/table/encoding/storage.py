@@ -1,9 +1,8 @@
 """Storage for the arrays in `schema.Tables`. Python writes them only while no kernel runs."""
 
 from array import array
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Sequence
 from itertools import chain
-from typing import Any
 
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.arena import Arena, locate_units
@@ -41,27 +40,6 @@ class Lists:
             found = self._interned[key] = self.append(numbers)
         return found
 
-    def contents(self) -> dict[str, Any]:
-        """The data in use, and the offset and length of each interned list."""
-        places = ((at, len(numbers)) for numbers, at in self._interned.items())
-        return {
-            "lists": self.block.flat[: self._used],
-            "interned": array("q", chain.from_iterable(places)),
-        }
-
-    def refill(self, contents: Mapping[str, memoryview]) -> None:
-        """Load the bytes that `contents` produced."""
-        numbers, places = (array("q", bytes(contents[name])) for name in ("lists", "interned"))
-        self._interned = {
-            tuple(numbers[at : at + count]): at
-            for at, count in zip(places[::2], places[1::2], strict=True)
-        }
-        self._used = len(numbers)
-        self.block = Block.from_values("int64", numbers)
-
-    def has_all_of(self, others: Lists) -> bool:
-        return others._interned.keys() <= self._interned.keys()
-
     def reserve(self, count: int) -> int:
         """Allocate `count` numbers, and return their offset."""
         at = self._used
@@ -83,20 +61,6 @@ class Combinations:
     def __len__(self) -> int:
         return len(self._values)
 
-    def contents(self) -> dict[str, array[int]]:
-        """All keys and their values, in the order in which they were added."""
-        return {"keys": array("q", self._values), "values": array("q", self._values.values())}
-
-    def refill(self, contents: Mapping[str, memoryview]) -> None:
-        """Load the bytes that `contents` produced."""
-        keys, values = (array("q", bytes(contents[name])) for name in ("keys", "values"))
-        self._values = dict(zip(keys, values, strict=True))
-        self._pending = list(chain.from_iterable(self._values.items()))
-
-    def items(self) -> Iterable[tuple[int, int]]:
-        """All encoded keys and their values, in the order in which they were added."""
-        return self._values.items()
-
     def get(self, kind: int, x: int, y: int) -> int:
         """The value of a pair of numbers, or -1."""
         return self._values.get(a.memo_key(kind, x, y), -1)
@@ -106,10 +70,6 @@ class Combinations:
         if x >> a.HALF or y >> a.HALF:
             raise TableLimitError("too many distinct views or replies for the tables")
         self.insert(a.memo_key(kind, x, y), value)
-
-    def leave_out(self, kind: int, x: int, y: int) -> None:
-        """Omit a pair from `contents`. Call this only after the last kernel has run."""
-        self._values.pop(a.memo_key(kind, x, y), None)
 
     def forget(self, *kinds: int) -> None:
         """Remove all entries of these kinds. No kernel may be running."""

@@ -2,8 +2,7 @@
 
 `base.py` has the `Workspace` of a search. `bfs.py`, `dfs.py` and `random_walks.py` are its kinds.
 `expansion.py` shares a chunk among threads, and `misses.py` fills the entries that they lack. After the
-search, `progress.py` and `livelock.py` analyse its graph. `checkpoint.py` stores a search, and
-`table_files.py` its tables.
+search, `progress.py` and `livelock.py` analyse its graph. `checkpoint.py` stores a search.
 
 **Misses.** Python fills a table entry only while no kernel reads it, and the skipped states are then
 expanded again. Every loop that retries in this way calls `RetryGuard.check` (`retries.py`), so that a

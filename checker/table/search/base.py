@@ -200,7 +200,7 @@ class Workspace:
         return self.tables.decode(self.store.rows.row(int(fraction * self.store.size)))
 
     def count_parts(self, states: int) -> int:
-        """See `Counts.count_parts`. The interners will not do, because the table cache fills them."""
+        """See `Counts.count_parts`. The interners also have values that no state has."""
         processes = len(self.system.ids)
         # The fault state lies between the local states and the history.
         fields = (*range(processes), processes + 1)
@@ -268,17 +268,14 @@ class Workspace:
 def run_search(
     search: TableSearch,
     finish: Callable[[StopReason | None], StopReason | None] = lambda stopped: stopped,
-    prepare: Callable[[Workspace], object] = lambda workspace: None,
 ) -> Exploration:
     """Search until completion, a limit or an interrupt. Partial results are kept.
 
-    `prepare` runs first. `finish` takes the stop reason, or None if complete, and returns the final
-    one.
+    `finish` takes the stop reason, or None if complete, and returns the final one.
     """
     workspace = search.workspace
     failure = None
     try:
-        prepare(workspace)
         if not workspace.request.takes_walks:
             workspace.counts.state_at = workspace.state_at
             workspace.counts.count_parts = workspace.count_parts

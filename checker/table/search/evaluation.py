@@ -146,18 +146,14 @@ class PropertyEvaluation:
 
     def confirm_state(self, at: int) -> None:
         """Have the monitor confirm a state that the tables flag."""
-        row = self._store.rows.row(at)
-        state = self._tables.decode(row)
-        self.tables.note_decisive(row)
+        state = self._tables.decode(self._store.rows.row(at))
         self.confirm(self._monitor.on_state, (state,), lambda _: self._run_finder.run_to(at))
         self.events.append((at, None, 0))
 
     def confirm_transition(self, at: int, row: Sequence[int], action: int) -> None:
         """Have the monitor confirm a transition that the tables flag."""
-        origin = self._store.rows.row(at)
-        before = self._tables.decode(origin)
+        before = self._tables.decode(self._store.rows.row(at))
         after = self._tables.decode(row)
-        self.tables.note_decisive(origin, row, action)
         self.confirm(
             self._monitor.on_step,
             (before, after, self.event(action)),

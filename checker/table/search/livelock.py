@@ -166,7 +166,6 @@ def _limited(workspace: Workspace) -> Block:
     """For each local state of each process, whether only a limit disables one of its steps."""
     tables = workspace.tables
     model_cache = workspace.system.model_cache
-    tables.number_all()
     room = tables.storage.arena.sizes["l"]
     limited = Block("int8", tables.interners.n, room)
     for i, numbers in enumerate(tables.interners.locals):

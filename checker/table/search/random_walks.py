@@ -134,13 +134,12 @@ class RandomWalks:
         tables = self._tables
         # Walks count views even if no property reads them.
         fields = tables.layout.unpack(self._here.row(0), visible_fields(tables.interners.n))
-        tables.number_all()
         tables.sights.intern_views(fields)
         self._evaluation.fill_states(self._here)
 
     def _walk(self) -> int:
         """Run the kernel until it needs Python, and return its code."""
-        views = self._tables.view_count
+        views = len(self._tables.interners.views.items)
         if views > len(self._shown):
             room = self.workspace.capacities.grown(len(self._shown), views)
             self._shown = self._shown.copy_to(Block("int8", room, self._tables.interners.n))
@@ -175,14 +174,12 @@ class RandomWalks:
     def _confirm_state(self) -> None:
         here = self._here.row(0)
         run = self._repeat(self._status.flat[w.LENGTH], here)
-        self._evaluation.tables.note_decisive(here)
         self._evaluation.confirm(self.workspace.monitor.on_state, (run[-1][1],), lambda _: run)
         self._status.flat[w.DOING] = w.END
 
     def _confirm_transition(self, row: Sequence[int], action: int) -> None:
         run = self._repeat(self._status.flat[w.LENGTH] + 1, row)
         seen = run[-2][1], run[-1][1], self._evaluation.event(action)
-        self._evaluation.tables.note_decisive(self._here.row(0), row, action)
         self._evaluation.confirm(self.workspace.monitor.on_step, seen, lambda _: run)
 
     def _repeat(self, steps: int, row: Sequence[int]) -> Run:

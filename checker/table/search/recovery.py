@@ -69,7 +69,6 @@ class RecoverySearch(IndexedStates):
     def _mark_goal(self, goal: Goal) -> bool:
         """Mark the goal states and the exempt states. Returns whether any state has the goal."""
         workspace = self._workspace
-        workspace.tables.number_all()
         worlds = Block.from_values(
             "int8",
             [

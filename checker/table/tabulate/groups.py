@@ -1,9 +1,7 @@
 """Group tables: batched results of the properties that read messages or the world."""
 
-from array import array
-from collections.abc import Mapping
 from time import monotonic
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Monitor
@@ -108,20 +106,6 @@ class GroupTables:
             repack_rows(piece, 0, len(piece), old.places, repacked, new.places)
             copy_results(piece, repacked)
             move_said(repacked, arena.tables.said)
-
-    def contents(self) -> dict[str, Any]:
-        """The map and its counters, for the table cache."""
-        said = self._tables.storage.arena.tables.said
-        return {"said": said.flat, "said_of": array("q", (len(said), self.used, self._calls))}
-
-    def refill(self, contents: Mapping[str, memoryview]) -> None:
-        """Load the bytes that `contents` produced with the same layout."""
-        places, used, calls = array("q", bytes(contents["said_of"]))
-        self.used = used
-        self._calls = calls
-        said = Block("int64", places, self._tables.layout.words + 2)
-        said.flat.cast("B")[:] = contents["said"]
-        self._tables.storage.arena.update(said=said)
 
     def fill(self, rows: Block, begin: int, end: int, is_open: int) -> None:
         """Tabulate the `is_open` bits for state `begin`, and speculatively for some up to `end`. Model

@@ -13,7 +13,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Event
 from splitbrain.spec.protocol import Envelope
 from splitbrain.spec.values import Exact, Id
-from splitbrain.table.encoding.interning import IdentityInterner, InternedCount, ValueInterner
+from splitbrain.table.encoding.interning import IdentityInterner, ValueInterner
 from splitbrain.table.encoding.offsets import channel_field, history_field
 
 
@@ -33,24 +33,21 @@ class Interners:
         #: Whether actions are numbered by `FairnessLabel`. No search needs both.
         self._tells_labels = Observes.SENDERS in system.observed and not tells_events
         self.place = {id: i for i, id in enumerate(self.ids)}
-        tally = self.tally = InternedCount()
-        self.locals = [IdentityInterner(tally) for _ in range(n)]
-        self.messages = [IdentityInterner(tally) for _ in range(n * n)]
-        self.contents = [ValueInterner(tally, ()) for _ in range(n * n)]
-        self.groups = [ValueInterner(tally) for _ in range(n * n)]
-        self.worlds = ValueInterner(tally)
-        self.histories = ValueInterner(tally, key=Exact)
+        self.locals = [IdentityInterner() for _ in range(n)]
+        self.messages = [IdentityInterner() for _ in range(n * n)]
+        self.contents = [ValueInterner(()) for _ in range(n * n)]
+        self.groups = [ValueInterner() for _ in range(n * n)]
+        self.worlds = ValueInterner()
+        self.histories = ValueInterner(key=Exact)
         #: Actions, views and poll replies, which are not stored in rows.
-        self.names = ValueInterner(
-            tally, key=(lambda event: Exact([event])) if tells_events else None
-        )
-        self.views = IdentityInterner(tally)
-        self.replies = IdentityInterner(tally)
+        self.names = ValueInterner(key=(lambda event: Exact([event])) if tells_events else None)
+        self.views = IdentityInterner()
+        self.replies = IdentityInterner()
         self._actions: dict[tuple[Any, ...], int] = {}
         # UNSEEN is always view 0.
         self.views(UNSEEN)
         #: Worlds as properties see them. Many worlds differ only in their remaining budgets.
-        self.situations = ValueInterner(tally)
+        self.situations = ValueInterner()
         #: Decoded messages, by (channel, content).
         self._parts: dict[tuple[int, int], Flight] = {}
         #: The channels that have ever held a message, in the order of delivery.

@@ -11,7 +11,7 @@ from splitbrain.semantics.calls.process_views import UNSEEN
 from splitbrain.spec.locality import Fields
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.capacities import NORMAL
-from splitbrain.table.encoding.interning import IdentityInterner, InternedCount
+from splitbrain.table.encoding.interning import IdentityInterner
 from splitbrain.table.encoding.storage import Combinations
 from splitbrain.table.kernels import local_properties as k
 from splitbrain.table.native.buffer import Block
@@ -82,7 +82,7 @@ class LocalTables:
             k.CLUSTER_CHANGE: 2 * n,
         }
         # In `classes` and `roots`, 0 means "not known".
-        self._classes = IdentityInterner(InternedCount())
+        self._classes = IdentityInterner()
         self._classes(_UNCHANGED)
         self._nodes = [TrieNode(0, (), ())]
         self._roots: dict[tuple[int, ...], int] = {}

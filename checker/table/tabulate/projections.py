@@ -8,7 +8,7 @@ original could be recognised without reading any field. A copy has only the fiel
 read that evades the recording fails, and ends the merging.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from copy import copy
 from typing import Any
@@ -69,23 +69,6 @@ class Projections:
         self._read[kind] = []
         if self._is_watching:
             intercept_reads(kind, self._reader(kind))
-
-    def contents(self, views: Sequence[Any]) -> list[Any]:
-        """The state for the table cache. A class is identified by the index of one of its `views`."""
-        at = {type(view): number for number, view in enumerate(views)}
-        return [self._narrows, [[at[kind], *names] for kind, names in self._read.items()]]
-
-    def refill(self, contents: list[Any], views: Sequence[Any]) -> None:
-        """Restore the state from `contents`. The views must have the same numbers."""
-        self._narrows, read = contents
-        self._read = {type(views[number]): names for number, *names in read}
-        place = {id: i for i, id in enumerate(self._ids)}
-        if not self._narrows:
-            return
-        for view in views:
-            if names := self._read.get(type(view)):
-                key = (place[view.id], type(view), *[getattr(view, name) for name in names])
-                self._first[Exact(key)] = view
 
     def ask(self, function: Callable[..., Any], prop: Property, *args: Any) -> Any:
         """Call a model function, and record the fields that it reads. Requires `watched`."""

@@ -1,7 +1,6 @@
 """Property tables: the values of properties, memoised by the views and histories that they see."""
 
 from collections.abc import Sequence
-from contextlib import suppress
 from time import monotonic
 from typing import Any
 
@@ -22,8 +21,6 @@ from splitbrain.table.tabulate.tables import SystemTables
 
 #: The most states in one batch of speculative evaluation.
 MOST_AHEAD = 1 << 10
-#: The most states that `complete_first` evaluates.
-MOST_AT_END = 1 << 8
 
 
 class PropertyTables:
@@ -61,8 +58,6 @@ class PropertyTables:
         self.groups = GroupTables(tables, monitor, others, keep)
         self._sights = tables.storage.sights
         self._seen = tables.sights
-        #: The deciding states and steps, as (fields, successor's fields or None, action).
-        self._decisive: list[tuple[list[int], list[int] | None, int]] = []
         self._arena.update(plain=self._flags(), step_footprint=self._step_footprint)
 
     def _classify_step_properties(self) -> None:
@@ -104,66 +99,15 @@ class PropertyTables:
         ]
         return questions
 
-    def note_decisive(
-        self, row: Sequence[int], after: Sequence[int] | None = None, action: int = 0
-    ) -> None:
-        """Record a state or step that decided a property."""
-        unpack = self.tables.layout.unpack
-        self._decisive.append((unpack(row), unpack(after) if after else None, action))
-
-    def complete_decisive(self) -> None:
-        """After the search, recompute the words of deciding states and drop those of deciding steps. A
-        word computed after the decision lacks its bit, and must not be saved."""
-        for fields, after, action in self._decisive:
-            old = self._seen.intern_views(fields)
-            if after is None:
-                self._combinations.leave_out(
-                    a.MEMO_WORD, old, fields[history_field(self._interners.n)]
-                )
-                row = self.tables.layout.pack(fields)
-                rows = Block.from_values("int64", row, 1, len(row))
-                with suppress(ModelError):
-                    self.evaluate_states(rows, 0, 1, is_open=-1)
-                continue
-            new = self._seen.intern_views(after)
-            self._combinations.leave_out(a.MEMO_STEP, old, new)
-            if self._other_steps:
-                sight = self._seen.intern(fields, old, self._step_footprint)
-                number = self._step_number(sight, after, new)
-                self._sights.leave_out(a.SIGHT_STEP, number, action)
-
-    def complete_first(self, rows: Block, end: int) -> None:
-        """Recompute some words of the first `end` states that a change in `Projections` invalidated."""
-        if not self._plain or not self.tables.projections.version:
-            return
-        # One state at a time, because neighbours often have the same views.
-        found = Block("int64", 1)
-        at = 0
-        for _ in range(MOST_AT_END):
-            if not list_unasked(self.tables.storage.arrays, rows, at, end, found):
-                return
-            at = found.flat[0]
-            with suppress(ModelError):
-                self.evaluate_states(rows, at, at + 1, is_open=-1)
-            at += 1
-
     def _fields(self, row: Sequence[int], footprint: int) -> list[int]:
         """Unpack a row, including its channels only if the footprint has messages."""
         count = None if footprint & a.SEES_MESSAGES else visible_fields(self._interners.n)
         return self.tables.layout.unpack(row, count)
 
-    def evaluate_states(
-        self, rows: Block, begin: int, end: int, is_open: int | None = None
-    ) -> None:
-        """Tabulate state `begin`, and speculatively some up to `end`.
-
-        Args:
-            is_open: The bits to compute, by default those of undecided properties.
-        """
-        self.tables.number_all()
-        if is_open is None:
-            is_open = self._open_bits_of_states()
-            self.local.fill_states(rows, begin, end)
+    def evaluate_states(self, rows: Block, begin: int, end: int) -> None:
+        """Tabulate state `begin`, and speculatively some up to `end`."""
+        is_open = self._open_bits_of_states()
+        self.local.fill_states(rows, begin, end)
         if self._plain:
             projections = self.tables.projections
             version = None
@@ -237,7 +181,6 @@ class PropertyTables:
         self, before: Sequence[int], after: Sequence[tuple[Sequence[int], int]]
     ) -> None:
         """Tabulate the words of the transitions from a row to others, each given with its action."""
-        self.tables.number_all()
         if self._local_steps:
             for row, _ in after:
                 self.local.fill_step(before, row)

@@ -43,7 +43,7 @@ class Sights:
         #: Whether there are shared components, some of which properties do not see.
         self._hidden = bool(system.model_cache.components)
         #: The last number that `number` assigned.
-        self.last = 0
+        self._last = 0
         #: For each world, whether each process is down.
         self._down: dict[int, tuple[int, ...]] = {}
         #: A copy of `Tables.views` that is faster to read from Python.
@@ -114,7 +114,7 @@ class Sights:
         """The number of the input `seen` extended by one part."""
         found = self._sights.get(kind, seen, part)
         if found < 0:
-            found = self.last = self.last + 1
+            found = self._last = self._last + 1
             self._sights.put(kind, seen, part, found)
         return found
 
@@ -142,26 +142,6 @@ class Sights:
         for numbers in (*self._views[0], *self._views[1]):
             numbers.clear()
         self._looked_through = [0] * self._interners.n
-
-    def refill(self, last: int) -> None:
-        """Rebuild `view_tuples` from restored tables."""
-        self.last = last
-        n = self._interners.n
-        tuples = self.view_tuples
-        width = a.PACKED_BITS // n
-        shifts = range((n - 1) * width, -1, -width)
-        mask = (1 << width) - 1
-        for key, number in self._combinations.items():
-            kind = a.kind_of(key)
-            if kind == a.MEMO_PACKED:
-                tuples.append(self._seen([key >> shift & mask for shift in shifts]))
-            elif kind == a.MEMO_VIEWS:
-                before = key >> a.HALF & (1 << a.HALF) - 1
-                view = key & (1 << a.HALF) - 1
-                tuples.append(tuples[before] + self._seen([view]))
-            else:
-                continue
-            assert number == len(tuples) - 1
 
     def _down_processes(self, world: int) -> tuple[int, ...]:
         """For each process, whether it is down in this world."""

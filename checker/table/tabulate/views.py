@@ -45,15 +45,6 @@ class ViewTables:
                     view(local)
             self._prefetched[i] = len(numbers.items)
 
-    def number(self, down: int, i: int, local_id: int) -> None:
-        """Give a number to the view of a process in this local state."""
-        local = self._interners.locals[i].items[local_id]
-        self._interners.views(self._system.model_cache.view(local, not down))
-
-    def refill(self) -> None:
-        """Skip prefetching for the local states of restored tables."""
-        self._prefetched = [len(numbers.items) for numbers in self._interners.locals]
-
     def fill_view(self, down: int, i: int, local_id: int) -> None:
         """Tabulate the view of a local state, for a process that is up or down."""
         arena = self._storage.arena
