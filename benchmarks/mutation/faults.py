@@ -12,7 +12,7 @@ from attrs import frozen
 GRANTS = {
     "search/monitor.py": ("verdict",),
     "search/progress/settling.py": (),
-    "checks/crashed_nodes.py": (),
+    "checks/provisional/crashed_nodes.py": (),
     "checks/reducing/set_attempt.py": (),
     "runs/continuation.py": ("_judged",),
     "checks/report.py": ("exit_code",),

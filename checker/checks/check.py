@@ -6,18 +6,17 @@ from time import monotonic
 
 import attrs
 
-from splitbrain.checks.crashed_nodes import without_crashed_nodes
+from splitbrain.checks.agenda import Purpose, first_agenda
 from splitbrain.checks.execution.tally import Tally
-from splitbrain.checks.last_copies import (
-    with_last_copies,
-)
 from splitbrain.checks.long_search import discard_interim_checkpoint
+from splitbrain.checks.passing import report_of
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.reducing.likeness import find_groups_in_time
 from splitbrain.checks.report import (
     Report,
 )
+from splitbrain.checks.revision import revised
 from splitbrain.checks.sequence import SearchSequence, Shared
 from splitbrain.search.api import Counts, Progress
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
@@ -37,26 +36,23 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     """
     begun = monotonic() if begun is None else begun
     plan.subject.check_declarations()
-    is_violated = False
+    agenda = first_agenda(plan)
 
     def tell(counts: Counts) -> None:
         assert progress
-        counts.violated |= is_violated
+        is_tested = agenda.waiting[0].purpose in (Purpose.LAST_COPIES, Purpose.CRASHED_NODES)
+        counts.violated |= bool(
+            is_tested and agenda.report and agenda.report.verdict is Verdict.VIOLATED
+        )
         progress(counts)
 
-    def search(plan: Plan) -> Report:
-        return _run_searches(plan, progress and tell, begun)
-
-    def search_all_copies(plan: Plan) -> Report:
-        return with_last_copies(plan, search(plan), search)
-
     try:
-        report = search_all_copies(plan)
-        is_violated = report.verdict is Verdict.VIOLATED
-        report = without_crashed_nodes(plan, report, search_all_copies)
+        while job := agenda.next_job():
+            agenda = revised(agenda, _run_searches(job.plan, progress and tell, begun))
     except Exception:
         discard_interim_checkpoint(plan)
         raise
+    report = report_of(agenda)
     if not _can_go_on(report):
         discard_interim_checkpoint(plan)
     return report

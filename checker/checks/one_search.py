@@ -1,5 +1,6 @@
 """Runs and confirms one search of a check, and reports on its properties."""
 
+from contextlib import suppress
 from functools import partial
 from time import monotonic
 
@@ -7,17 +8,15 @@ import attrs
 
 from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
-from splitbrain.checks.crashed_nodes import examine_resets
 from splitbrain.checks.execution.engines import SearchResult
 from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.execution.task import Task
 from splitbrain.checks.field_watch import record_unchanged_fields
 from splitbrain.checks.hunt_runner.unevaluated import unevaluated
-from splitbrain.checks.last_copies import (
-    examine_second_copies,
-)
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, kind_of
+from splitbrain.checks.provisional.crashed_nodes import reset_readers
+from splitbrain.checks.provisional.last_copies import can_examine_copies, have_second_copies
 from splitbrain.checks.reducing.field_inference import FieldInference, review_guess
 from splitbrain.checks.refining import with_refinements
 from splitbrain.checks.report import (
@@ -37,7 +36,7 @@ from splitbrain.search.request import EPOCH_SHIFT
 from splitbrain.semantics.calls.merged_views import IncompleteFieldsError
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Stopped, Watchdog, run_until_stopped
+from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.epochs import spread_of
 
 
@@ -80,6 +79,8 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
     """
     system = task.system
     kind = kind_of(plan)
+    examines_copies = can_examine_copies(plan, task)
+    system.model_cache.keeps_calls |= examines_copies
     with task.watchdog:
         found = _search(plan, task, inference)
         # A search may add properties, such as one for each panic.
@@ -91,9 +92,13 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
         if task.progress and kind.is_exhaustive:
             task.progress(attrs.evolve(found.exploration.counts, phase="checking the model"))
         confirmed = confirm(plan, task, found)
-        if confirmed.exploration.complete:
-            run_until_stopped(partial(examine_second_copies, task))
-            run_until_stopped(partial(examine_resets, task))
+        has_second_copies = True
+        readers = {}
+        # Without these facts, the further searches run.
+        with suppress(Stopped, KeyboardInterrupt, MemoryError):
+            if confirmed.exploration.complete:
+                readers = reset_readers(task)
+                has_second_copies = not examines_copies or have_second_copies(task)
         notes = (*confirm_subject(system, found, confirmed), *_fault_notes(system))
     notes += (*plan.notes, *found.exploration.notes, *system.merged_views.notes())
     if not kind.is_exhaustive and not (found.exploration.failure or found.monitor.violated):
@@ -105,11 +110,17 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
         confirmed.exploration = exploration
     if exploration.complete:
         task.tally.complete_systems |= {prop.name: system for prop in plan.properties}
+    results = (
+        attrs.evolve(
+            each, has_second_copies=has_second_copies, reset_readers=readers.get(each.property)
+        )
+        for each in results_of(plan, system, found.monitor, confirmed)
+    )
     return Report(
         plan,
         system,
         exploration,
-        results_of(plan, system, found.monitor, confirmed),
+        tuple(results),
         found.engine,
         found.workers,
         Seconds(found.compiling, exploration.seconds, monotonic() - searched),

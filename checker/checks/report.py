@@ -18,6 +18,7 @@ from splitbrain.search.livelock import COMING_TO_REST, Livelock
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS, Engine
 from splitbrain.search.runs import Run
+from splitbrain.semantics.calls.merged_views import Declaration
 from splitbrain.semantics.event_names import family_of
 from splitbrain.semantics.outages import MESSAGE_LOST
 from splitbrain.semantics.stop_reason import StopReason
@@ -51,6 +52,10 @@ class Result:
     system: System | None = None
     #: Whether it is undetermined because of a run that may violate it, and that `run` does not show.
     is_doubtful: bool = False
+    #: False if its search has shown that no second copy of a message has an effect.
+    has_second_copies: bool = True
+    #: The parts of the property that see a crash's reset; None if its search has not examined that.
+    reset_readers: tuple[Declaration, ...] | None = None
 
 
 @attrs.frozen

@@ -8,9 +8,6 @@ from typing import Any, NamedTuple
 import attrs
 
 from splitbrain.checks.execution.tally import Tally
-from splitbrain.checks.last_copies import (
-    prepare_second_copies,
-)
 from splitbrain.checks.long_search import (
     has_next_checkpoint,
     with_next_checkpoint,
@@ -320,7 +317,6 @@ class SearchSequence:
             task = task._replace(is_large=partial(self._turns.ends_ordinary, task.symmetry))
         if plan.found_groups and plan.request.symmetry:
             task = task._replace(reduction_tests=(GroupTest(plan, self._tally),))
-        task = prepare_second_copies(plan, task)
         merged_views = task.system.merged_views
         merged_views.incomplete.update(self._incomplete_fields)
         # A symmetry is verified only on the representatives.

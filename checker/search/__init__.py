@@ -25,7 +25,7 @@ verdicts and traces for any number of workers. An exhaustive search has four par
   `@at_rest` property holds only if it can become true for good from every state.
 - A set network would repeat a message forever, even if its sender is dead or the message has already
   arrived. A check of progress is therefore repeated with a step that removes the message
-  (`checks/last_copies.py`), and a fair cycle may then not deliver a dead node's message.
+  (`checks/provisional/last_copies.py`), and a fair cycle may then not deliver a dead node's message.
 
 **Refinement** needs no graph. It is a step property that also gets the next values of the history
 variables, together with a test of the initial states.

@@ -1,9 +1,9 @@
 """Decides from a complete search whether the second copy of any message can have an effect.
 
 A set network delivers a message any number of times. A check of a goal is therefore repeated with
-fading crashes, where a delivery may be the last one (`checks/last_copies.py`). That search is needless
-if every later delivery would have been harmless. For example, an acceptor that gets an `Accept` again
-keeps its state and repeats its reply, which the network still has.
+fading crashes, where a delivery may be the last one (`checks/provisional/last_copies.py`). That search
+is needless if every later delivery would have been harmless. For example, an acceptor that gets an
+`Accept` again keeps its state and repeats its reply, which the network still has.
 
 The test calls no handler. It reads the memoised calls, so the search must have kept all of them.
 docs/development/reductions.md has the argument.

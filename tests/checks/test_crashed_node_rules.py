@@ -6,10 +6,10 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks import crashed_nodes
 from splitbrain.properties.views.leaders import LeaderView
 from tests.support.clock import Clock
 from tests.support.counting import engines
+from tests.support.jobs import expire_after_first_job
 
 
 @frozen
@@ -308,13 +308,7 @@ def test_a_goal_may_count_a_disk_but_not_the_office_of_a_standard_view(is_standa
 
 
 def test_an_unfinished_second_search_is_no_pass(monkeypatch):
-    clock = Clock(monkeypatch)
-
-    def after_the_limit(*arguments):
-        clock.sleep(60)
-        return crashed_nodes.without_crashed_nodes(*arguments)
-
-    monkeypatch.setattr("splitbrain.checks.check.without_crashed_nodes", after_the_limit)
+    expire_after_first_job(monkeypatch, Clock(monkeypatch))
     report = sb.check(standby(sb.at_rest(has_leader), fails_over=True), time_limit=30)
     assert report.verdict == "undetermined"
 

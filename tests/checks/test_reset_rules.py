@@ -4,11 +4,12 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks import crashed_nodes
+from splitbrain.checks.agenda import Purpose
 from splitbrain.properties.atomic_commit import consistent
 from splitbrain.properties.views.transactions import TransactionView
 from splitbrain.traces.render import render
 from tests.support.counting import engines
+from tests.support.jobs import jobs_for
 
 
 @frozen
@@ -116,14 +117,7 @@ def has_ids(nodes):
     ],
 )
 def test_only_a_property_that_sees_a_reset_unawares_is_searched_again(monkeypatch, prop, searches):
-    plans = []
-
-    def counting(plan, report, search):
-        return crashed_nodes.without_crashed_nodes(
-            plan, report, lambda second: plans.append(second) or search(second)
-        )
-
-    monkeypatch.setattr("splitbrain.checks.check.without_crashed_nodes", counting)
+    plans = jobs_for(monkeypatch, Purpose.CRASHED_NODES)
     sb.check(solo(prop)).assert_holds()
     assert len(plans) == searches
 

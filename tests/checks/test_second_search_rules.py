@@ -6,8 +6,8 @@ import pytest
 from attrs import evolve, frozen
 
 from splitbrain import Id, at_rest, reachable, recoverable
-from splitbrain.checks.crashed_nodes import without_crashed_nodes
 from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.provisional.crashed_nodes import confirmed, crash_tests
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.api import Counts, Exploration
 from splitbrain.search.monitor import Verdict
@@ -54,15 +54,13 @@ def checked_again(
     properties = tuple(each.property for each in results)
     plan = Plan(None, model, change_environment(None, dict(faults)), properties)
 
-    def search(second):
-        assert second.properties
-        found = [Result(prop, verdict, "", None) for prop in second.properties]
-        return report_of(second, found, stopped)
-
-    first = report_of(plan, results)
     if not is_reset:
-        first.tally.reset_readers = {prop.name: [] for prop in properties}
-    return without_crashed_nodes(plan, first, search)
+        results = [evolve(each, reset_readers=()) for each in results]
+    report, tests = crash_tests(plan, report_of(plan, results))
+    for test in tests:
+        found = [Result(prop, verdict, "", None) for prop in test.properties]
+        report = confirmed(report, report_of(test, found, stopped))
+    return report
 
 
 def verdicts(report):

@@ -11,13 +11,11 @@ def endless_reports_are_allowed(monkeypatch):
 def crashed_nodes_count(monkeypatch):
     """The oracle specifies one search, and not its repetition without the crashed nodes."""
     monkeypatch.setattr(
-        "splitbrain.checks.check.without_crashed_nodes", lambda plan, report, search: report
+        "splitbrain.checks.provisional.crashed_nodes.crash_tests", lambda plan, report: (report, [])
     )
 
 
 @pytest.fixture(autouse=True)
 def one_crash_mode(monkeypatch):
     """The oracle specifies one search, and not the choice to repeat it with fading crashes."""
-    monkeypatch.setattr(
-        "splitbrain.checks.check.with_last_copies", lambda plan, report, search: report
-    )
+    monkeypatch.setattr("splitbrain.checks.provisional.last_copies._fading", lambda plan: None)

@@ -59,7 +59,7 @@ def comparisons(kind, first_seed):
             continue
         _, seen = searched(case, scope)
         first, _ = searched(case, scope, reduce)
-        yield seed, "rests" in first.tally.need_no_second_copy, not seen_if_fading <= seen
+        yield seed, not first.results[0].has_second_copies, not seen_if_fading <= seen
 
 
 @pytest.mark.release

@@ -4,7 +4,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.checks import last_copies
+from splitbrain.checks.agenda import Purpose
 from splitbrain.runs.positions import Position, retrace
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.reductions.lifting import lift
@@ -13,6 +13,7 @@ from splitbrain.semantics.second_copies import second_copies_can_matter
 from splitbrain.semantics.system import System
 from splitbrain.traces.render import render
 from tests.support.clock import Clock
+from tests.support.jobs import expire_after_first_job, jobs_for
 
 N1, N2 = sb.ids("n", 2)
 
@@ -121,13 +122,7 @@ def test_a_pass_has_the_counts_and_the_limits_of_the_first_search(command):
 
 @pytest.mark.ci
 def test_an_unfinished_second_search_is_no_pass(monkeypatch):
-    clock = Clock(monkeypatch)
-
-    def after_the_limit(*arguments):
-        clock.sleep(60)
-        return last_copies.with_last_copies(*arguments)
-
-    monkeypatch.setattr("splitbrain.checks.check.with_last_copies", after_the_limit)
+    expire_after_first_job(monkeypatch, Clock(monkeypatch))
     report = sb.check(Handover(saves_job=True), properties=["ends_served"], time_limit=30)
     assert report.verdict == "undetermined"
 
@@ -235,19 +230,8 @@ def test_a_second_copy_with_an_effect_is_noticed(model, reduce):
 
 @pytest.fixture
 def second_searches(monkeypatch):
-    """The number of states of each search with fading crashes."""
-    states = []
-
-    def counting(plan, report, search):
-        def counted_search(fading):
-            again = search(fading)
-            states.append(again.tally.states)
-            return again
-
-        return last_copies.with_last_copies(plan, report, counted_search)
-
-    monkeypatch.setattr("splitbrain.checks.check.with_last_copies", counting)
-    return states
+    """The plan of each search with fading crashes."""
+    return jobs_for(monkeypatch, Purpose.LAST_COPIES)
 
 
 @pytest.mark.ci
@@ -301,7 +285,8 @@ def test_a_second_search_follows_if_an_outage_can_lose_a_reply(second_searches):
 def test_the_states_of_a_second_search_are_counted(command, second_searches):
     model = (f"{__file__}:Handover", "--set=saves_job=true", "--property=ends_served")
     report = command.json("check", *model)
-    (again,) = second_searches
+    assert len(second_searches) == 1
+    again = command.json("check", *model, "--crash-mode=fading")["distinct"]
     assert report["states_in_all_passes"] == report["distinct"] + again
 
 

@@ -5,7 +5,6 @@ from collections.abc import Iterable
 import attrs
 
 from splitbrain.search.api import Counts
-from splitbrain.semantics.calls.merged_views import Declaration
 from splitbrain.semantics.system import System
 
 
@@ -31,10 +30,6 @@ class Tally:
     #: By the name of an `--invariant`: the fields that it reads. Then those that a search saw change.
     read_fields: dict[str, set[str]] = attrs.field(factory=dict)
     changed_fields: set[str] = attrs.field(factory=set)
-    #: The properties whose search has shown that fading crashes would change nothing.
-    need_no_second_copy: set[str] = attrs.field(factory=set)
-    #: By the name of a property: its parts that a complete search has shown to see a crash's reset.
-    reset_readers: dict[str, list[Declaration]] = attrs.field(factory=dict)
     #: If there is a limit on work: that of all passes before the current one, and that of this one.
     earlier_work: int = 0
     current_work: int = 0

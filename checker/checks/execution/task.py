@@ -47,8 +47,6 @@ class Task(NamedTuple):
     reduction_tests: tuple[Callable[[int], None], ...] = ()
     #: Those of the previous pass.
     earlier_tables: SystemTables | None = None
-    #: Whether a complete search must tell if second copies can matter; see `checks/last_copies.py`.
-    examines_second_copies: bool = False
     #: False if the user has asked for the symmetry by name.
     may_drop_symmetry: bool = False
     #: Whether its set network stands in for the model's own; see `checks/reducing/set_attempt.py`.

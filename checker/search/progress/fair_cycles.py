@@ -11,7 +11,7 @@ to a cause or leave the goal. Only for `@eventually` do states outside the regio
 
 A set network repeats a dead node's message only finitely often, so no cycle delivers one from
 `Outages.silenced`. That needs a step which removes the message, or some states would have no fair
-run, and every goal would hold there. A clean crash has none; see `checks/last_copies.py`.
+run, and every goal would hold there. A clean crash has none; see `checks/provisional/last_copies.py`.
 
 This is the plain version, over the states of the reference engine.
 """

@@ -1,4 +1,4 @@
-"""Repeats a check whose verdict may rest on copies of a message that nobody would send.
+"""Finds the verdicts that may rest on copies of a message that nobody would send.
 
 A set network keeps each message, but no transport resends one that has arrived. The copies can mislead
 in both directions:
@@ -13,8 +13,6 @@ With fading crashes, any delivery may be the last one. A check begins without th
 is smaller. It omits them if its first search shows that no second copy can have an effect
 (`semantics/second_copies.py`).
 """
-
-from collections.abc import Callable
 
 import attrs
 
@@ -33,61 +31,57 @@ from splitbrain.semantics.second_copies import (
 )
 
 
-def with_last_copies(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
-    """The report itself if fading crashes give the same verdicts, and otherwise one with them."""
-    environment = plan.environment
-    if report.exploration.interrupted or not repeats_forever(environment, plan.subject.handlers()):
-        return report
+def without_dead_senders(plan: Plan, report: Report) -> Plan | None:
+    """The plan that replaces this one if a counterexample keeps hearing from a dead node."""
+    if not any(map(_repeats_dead_message, report.results)):
+        return None
     # An abrupt crash can lose the messages of a dead node.
-    has_dead_senders = environment.crash_mode != "abrupt" and plan.depends_on_crash_mode
-    fading = attrs.evolve(
-        plan, environment=change_environment(environment, {"crash_mode": "fading"})
-    )
-    # The checkpoint belongs to the first search.
-    fading = fading.searched(checkpoints=None)
-    if has_dead_senders and any(map(_repeats_dead_message, report.results)):
-        repeated = search(fading)
-        repeated.tally.earlier_states += report.tally.states
-        return repeated
-    results = [r for r in report.results if r.property.name not in report.tally.need_no_second_copy]
-    goals = tuple(each.property for each in results if _may_need_second_copy(each))
-    if report.exploration.failure or not goals:
-        return report
+    has_dead_senders = plan.environment.crash_mode != "abrupt" and plan.depends_on_crash_mode
+    return _fading(plan) if has_dead_senders else None
+
+
+def without_second_copies(plan: Plan, report: Report) -> Plan | None:
+    """The plan that tests the goals which may have been reached by a second copy, if there are any."""
+    goals = tuple(each.property for each in report.results if _may_need_second_copy(each))
+    if not (goals and (fading := _fading(plan))):
+        return None
     # The user has chosen these limits for the states that the report counts. Those were finite, so
     # the further ones are too.
     limits = attrs.evolve(plan.request.limits, states=None, depth=None)
     fading = attrs.evolve(fading, properties=goals).searched(limits=limits)
-    again = search(_reduced(fading))
-    report.tally.add(again.tally)
+    # The report has the counts of the first search, so this one is free to use reductions.
+    reduced = fading.searched(reduce_when_large=frozenset(REDUCTIONS))
+    return reduced if is_allowed(reduced) and not plan.continues_a_run else fading
+
+
+def with_last_copies(plan: Plan, report: Report, again: Report) -> Report:
+    """The report itself if fading crashes confirm its goals, and otherwise one with their results."""
     if again.exploration.complete and again.verdict is Verdict.HOLDS:
-        return attrs.evolve(report, seconds=report.seconds + again.seconds)
+        return report
+    fading = attrs.evolve(again.plan, request=plan.request)
     both = merged(fading, [report, again], report.dropped, {})
-    return attrs.evolve(both, tally=report.tally)
+    return attrs.evolve(both, tally=report.tally, seconds=report.seconds)
 
 
-def _reduced(plan: Plan) -> Plan:
-    """The report has the counts of the first search, so this one is free to use reductions."""
-    reduced = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
-    return reduced if is_allowed(reduced) and not plan.continues_a_run else plan
+def _fading(plan: Plan) -> Plan | None:
+    """The plan with fading crashes; None if its network repeats no message for ever."""
+    if not repeats_forever(plan.environment, plan.subject.handlers()):
+        return None
+    environment = change_environment(plan.environment, {"crash_mode": "fading"})
+    # The checkpoint belongs to the first search.
+    return attrs.evolve(plan, environment=environment).searched(checkpoints=None)
 
 
-def prepare_second_copies(plan: Plan, task: Task) -> Task:
-    """The task, which keeps its calls if they may show that no second search is needed."""
+def can_examine_copies(plan: Plan, task: Task) -> bool:
+    """Whether the calls of a search may show that no second search is needed."""
     # Shifted local states do not show which of them can follow each other.
     applies = kind_of(plan).is_exhaustive and EPOCH_SHIFT not in task.reductions
-    if not (applies and can_examine_second_copies(task.system)):
-        return task
-    task.system.model_cache.keeps_calls = True
-    return task._replace(examines_second_copies=True)
+    return applies and can_examine_second_copies(task.system)
 
 
-def examine_second_copies(task: Task) -> None:
-    """After a complete search, spare its properties the second search if that is needless."""
-    if not task.examines_second_copies:
-        return
-    renamings = task.symmetry.renamings if task.symmetry else ()
-    if not second_copies_can_matter(task.system, renamings):
-        task.tally.need_no_second_copy |= {prop.name for prop in task.properties}
+def have_second_copies(task: Task) -> bool:
+    """After a complete search that `can_examine_copies`: whether a second copy can have an effect."""
+    return second_copies_can_matter(task.system, task.symmetry.renamings if task.symmetry else ())
 
 
 def _repeats_dead_message(result: Result) -> bool:
@@ -103,4 +97,6 @@ def _may_need_second_copy(result: Result) -> bool:
     observed = observed_by([result.property])
     is_goal = Observes.PROGRESS in observed and Observes.MESSAGES not in observed
     is_suspected = result.property.kind == "at_rest" and bool(result.bounds)
-    return is_goal and (result.verdict is Verdict.HOLDS or is_suspected)
+    return (
+        is_goal and result.has_second_copies and (result.verdict is Verdict.HOLDS or is_suspected)
+    )

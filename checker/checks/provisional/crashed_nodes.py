@@ -1,4 +1,4 @@
-"""Withdraws "holds" from a property that may be true only because of what a crashed node shows.
+"""Tests a property that may be true only because of what a crashed node shows.
 
 A crash resets the volatile fields of a node. That erases a wrong decision, looks like the end of a
 job, and returns an initial leader to its office. A property or history may depend on this only if it
@@ -10,7 +10,7 @@ notices crashes (`semantics/property_forms/outage_reads.py`). Any other is searc
 The first search has the properties as they are written, so a violation never rests on these forms.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 import attrs
@@ -33,37 +33,42 @@ from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.protocol import Protocol
 
 
-def examine_resets(task: Task) -> None:
-    """After a complete search, record what its crashes have changed for each property."""
+def reset_readers(task: Task) -> dict[Property, tuple[Declaration, ...]]:
+    """After a complete search: the parts of each property for which a crash has changed something."""
     system = task.system
     if not system.environment.budget.allows("crashes", "stops"):
-        return
+        return {}
     views = sample_views(system.model_cache)
+    readers = {}
     for prop in task.properties:
         parts = _unaware_parts(system.protocol, prop, views)
-        task.tally.reset_readers[prop.name] = [part for part in parts if sees_a_reset(system, part)]
+        readers[prop] = tuple(part for part in parts if sees_a_reset(system, part))
+    return readers
 
 
 def _unaware_parts(protocol: Protocol, prop: Property, views: Sequence[Any]) -> list[Declaration]:
     """The property and its histories, without those that notice crashes or get no view."""
-    # Such a check may use cached tables, which have no record of its crashes.
     if is_shipped_check(protocol, [prop]):
         return []
     parts: list[Declaration] = [*prop.folds] if prop.declared.blind else [prop, *prop.folds]
     return [part for part in parts if not notices_crashes(part, views)]
 
 
-def without_crashed_nodes(plan: Plan, report: Report, search: Callable[[Plan], Report]) -> Report:
-    """The report, in which a property holds only if it does not depend on a crashed node unawares."""
-    passed = [each.property for each in report.results if _may_rest_on_a_crash(each)]
+def crash_tests(plan: Plan, report: Report) -> tuple[Report, list[Plan]]:
+    """The plans that test the passes which may rest on a crashed node.
+
+    Also returns the report without those passes that no search can confirm.
+    """
+    passed = [each for each in report.results if _may_rest_on_a_crash(each)]
     budget = plan.environment.budget
     if not (passed and budget.allows("crashes", "stops")):
-        return report
+        return report, []
     views = sample_views(report.system.model_cache)
     forms = []
-    for prop in passed:
+    for result in passed:
+        prop = result.property
         unaware = _unaware_parts(plan.protocol, prop, views)
-        readers = report.tally.reset_readers.get(prop.name, unaware)
+        readers = unaware if result.reset_readers is None else result.reset_readers
         histories = [
             part.name for part in readers if isinstance(part, Fold) and not part.is_shipped
         ]
@@ -77,14 +82,9 @@ def without_crashed_nodes(plan: Plan, report: Report, search: Callable[[Plan], R
             forms.append(attrs.evolve(form, sees_last_values=bool(readers)))
         elif readers:
             forms.append(attrs.evolve(prop, sees_last_values=True, implied_by=None, origin=prop))
-    for sees_last_values in (False, True):
-        group = tuple(form for form in forms if form.sees_last_values == sees_last_values)
-        if group and report.exploration.interrupted:
-            origins = [form.origin for form in group if form.origin]
-            report = _withdrawn(report, origins, str(report.exploration.stopped), is_doubtful=False)
-        elif group:
-            report = _confirmed(report, search(_second_plan(plan, report, group)), group, views)
-    return report
+    running = tuple(form for form in forms if not form.sees_last_values)
+    lasting = tuple(form for form in forms if form.sees_last_values)
+    return report, [_second_plan(plan, report, group) for group in (running, lasting) if group]
 
 
 def _may_rest_on_a_crash(result: Result) -> bool:
@@ -112,18 +112,15 @@ def _second_plan(plan: Plan, report: Report, forms: tuple[Property, ...]) -> Pla
     return attrs.evolve(plan, properties=forms).searched(**options)
 
 
-def _confirmed(
-    report: Report, again: Report, forms: Sequence[Property], views: Sequence[Any]
-) -> Report:
-    """The report, in which the origins of these forms hold only if the second search confirms them."""
-    report.tally.add(again.tally)
-    report = attrs.evolve(report, seconds=report.seconds + again.seconds)
+def confirmed(report: Report, again: Report) -> Report:
+    """The report, in which the origin of each form in `again` holds only if that form does."""
     stopped = again.exploration.stopped
     if again.exploration.interrupted:
         report = attrs.evolve(report, exploration=attrs.evolve(report.exploration, stopped=stopped))
     is_decided = stopped is None or stopped.kind == "decided"
     reason = f"it may depend on a crashed node, and the search for that ended ({stopped})"
     if is_decided:
+        views = sample_views(report.system.model_cache)
         fix = _fix(views, "test `up` wherever a node must be running")
         reason = (
             "it may be true only because of what a crashed node shows. If a value must still count"
@@ -131,7 +128,7 @@ def _confirmed(
             f" hide it. Otherwise {fix}"
         )
     holding = {each.property for each in again.results if each.verdict is Verdict.HOLDS}
-    doubted = [form.origin for form in forms if form.origin and form not in holding]
+    doubted = [form.origin for form in again.plan.properties if form.origin and form not in holding]
     return _withdrawn(report, doubted, reason, is_doubtful=is_decided)
 
 
