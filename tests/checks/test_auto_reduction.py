@@ -15,8 +15,8 @@ from splitbrain.checks.reducing import auto_reduction
 from splitbrain.checks.reducing.default_reductions import with_default_reductions
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import installed
+from splitbrain.search import thresholds
 from splitbrain.search.request import REDUCTIONS
-from splitbrain.search.side_hunt import schedule
 from splitbrain.table.tabulate.groups import GroupTables
 from tests.checks import dials
 from tests.checks.dials import (
@@ -34,11 +34,12 @@ DIALS = f"{dials.__file__}:Dials"
 
 
 def reduce_after(monkeypatch, states):
-    for name in vars(auto_reduction):
-        if name.startswith("STATES_"):
-            monkeypatch.setattr(auto_reduction, name, states)
-    monkeypatch.setattr(auto_reduction, "MIN_GROWTH", 1)
-    monkeypatch.setattr(schedule, "MAX_LAST_STEPS", 0)
+    for name in ("SYMMETRY", "PASSES", "WEAK_SYMMETRY", "SAMPLE"):
+        monkeypatch.setattr(thresholds, f"WORK_BEFORE_{name}", states)
+    for name in ("WORK_WITHOUT_SYMMETRY", "WORK_WORTH_PASSES"):
+        monkeypatch.setattr(thresholds, name, states)
+    monkeypatch.setattr(thresholds, "GROWTH_WORTH_REDUCTIONS", 1)
+    monkeypatch.setattr(thresholds, "MAX_LAST_STEPS", 0)
 
 
 @pytest.fixture
@@ -49,7 +50,7 @@ def early(monkeypatch):
 @pytest.mark.parametrize(("growth", "states"), [(1, 70), (4, 5**4)])
 def test_a_nearly_complete_search_continues(monkeypatch, growth, states):
     reduce_after(monkeypatch, 500)
-    monkeypatch.setattr(auto_reduction, "MIN_GROWTH", growth)
+    monkeypatch.setattr(thresholds, "GROWTH_WORTH_REDUCTIONS", growth)
     assert check(Dials(nodes=4), reduce="auto").distinct == states
 
 
@@ -104,8 +105,8 @@ def test_an_error_in_the_model_is_still_reported(early):
 
 
 def test_a_hunt_precedes_the_change(early, monkeypatch):
-    monkeypatch.setattr(schedule, "STATES_PER_LAST_STEP", 0.01)
-    monkeypatch.setattr(schedule, "MAX_LAST_STEPS", 500)
+    monkeypatch.setattr(thresholds, "STATES_PER_LAST_STEP", 0.01)
+    monkeypatch.setattr(thresholds, "MAX_LAST_STEPS", 500)
     report = check(Dials(), reduce="auto", properties=["is_never_full"])
     assert (report.verdict, report.reductions) == ("violated", [])
 
@@ -230,13 +231,13 @@ def test_many_distinct_parts_start_the_reductions_at_one_point_in_both_engines(m
     def reduced_after(engine):
         return check(Dials(nodes=4), reduce="auto", engine=engine).report.reduced_after
 
-    monkeypatch.setattr(auto_reduction, "COUNTED_STATES", (15,))
-    monkeypatch.setattr(schedule, "MAX_LAST_STEPS", 0)
-    monkeypatch.setattr(auto_reduction, "MIN_GROWTH", 1)
+    monkeypatch.setattr(thresholds, "COUNTED_STATES", (15,))
+    monkeypatch.setattr(thresholds, "MAX_LAST_STEPS", 0)
+    monkeypatch.setattr(thresholds, "GROWTH_WORTH_REDUCTIONS", 1)
     # The first 15 states have three values of each dial, and the empty history.
     for parts, expected in ((13, 15), (14, None)):
         monkeypatch.setattr(
-            auto_reduction, "STATES_BEFORE_SYMMETRY", parts * auto_reduction.PART_COST
+            thresholds, "WORK_BEFORE_SYMMETRY", parts * thresholds.PART_COST_FOR_REDUCTIONS
         )
         assert reduced_after("reference") == reduced_after("table") == expected
 

@@ -8,8 +8,8 @@ from attrs import evolve
 from splitbrain import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.reducing import auto_reduction, gain
+from splitbrain.search import thresholds
 from splitbrain.search.exhaustive import Explorer
-from splitbrain.search.side_hunt import schedule
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from tests.checks.dials import Dials, WithFailingClaim
@@ -30,9 +30,9 @@ def test_a_sample_of_all_states_gives_the_exact_gain(monkeypatch):
 
 @pytest.fixture
 def sampling(monkeypatch):
-    monkeypatch.setattr(auto_reduction, "STATES_BEFORE_SAMPLE", 300)
-    monkeypatch.setattr(auto_reduction, "STATES_WORTH_PASSES", 300)
-    monkeypatch.setattr(schedule, "MAX_LAST_STEPS", 0)
+    monkeypatch.setattr(thresholds, "WORK_BEFORE_SAMPLE", 300)
+    monkeypatch.setattr(thresholds, "WORK_WORTH_PASSES", 300)
+    monkeypatch.setattr(thresholds, "MAX_LAST_STEPS", 0)
     # A symmetry would multiply the gain.
     monkeypatch.setattr("splitbrain.checks.sequence.find_groups", lambda plan: ())
 
@@ -65,7 +65,7 @@ def test_only_a_large_gain_starts_the_reductions(sampling, monkeypatch, estimate
 
 @pytest.mark.parametrize(("size", "changes"), [(99_999, False), (100_000, True)])
 def test_only_a_search_that_will_be_long_changes(sampling, monkeypatch, size, changes):
-    monkeypatch.setattr(auto_reduction, "STATES_WORTH_PASSES", 100_000)
+    monkeypatch.setattr(thresholds, "WORK_WORTH_PASSES", 100_000)
     monkeypatch.setattr(auto_reduction, "projected", lambda totals: size)
     monkeypatch.setattr(auto_reduction, "dead_message_gain", lambda *_: 1_000)
     assert (reduced_after() is not None) == changes

@@ -5,10 +5,10 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Outcome, Send
-from splitbrain.checks.execution import pass_schedule
 from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.reducing import likeness, turns
 from splitbrain.checks.reducing.turns import Turns
+from splitbrain.search import thresholds
 from splitbrain.search.api import Counts
 from tests.oracle.comparison import eagerly, finishing_disagreement, searched  # noqa: F401
 from tests.oracle.finishing_witnesses import Beats, Climbs
@@ -107,7 +107,7 @@ def test_endless_echoes_are_given_up(monkeypatch):
         def receive(self, s, msg):
             return Outcome(s, [Send(s.id, Bit(msg.value + 1))])
 
-    monkeypatch.setattr("splitbrain.checks.execution.passes.MOST_ECHOED_MESSAGES", 10)
+    monkeypatch.setattr(thresholds, "MAX_ECHOED_MESSAGES", 10)
     report = sb.check(with_properties(Answers, nothing_arrives), max_states=100, **ECHOES)
     assert report.verdict == "violated"
 
@@ -185,7 +185,9 @@ def test_an_exception_in_a_reduced_pass_keeps_the_reductions_and_claims_no_short
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize(("limit", "value"), [("FIRST_WORK", 1_000), ("MAX_LEVELS", 20)])
+@pytest.mark.parametrize(
+    ("limit", "value"), [("FIRST_ATTEMPT_WORK", 3_000), ("MAX_ATTEMPT_LEVELS", 20)]
+)
 def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch, limit, value):
     class Endless(Copies):
         @sb.upon(Bit)
@@ -194,7 +196,7 @@ def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch, limit, value):
 
     first_only = iter([True])
     monkeypatch.setattr(Turns, "ends_ordinary", lambda *arguments: next(first_only, False))
-    monkeypatch.setattr(turns, limit, value)
+    monkeypatch.setattr(thresholds, limit, value)
     report = sb.check(with_properties(Endless, nothing_fails), reduce=True)
     report.assert_holds()
     assert report.distinct == 3 < all_states(report) < 100
@@ -204,7 +206,7 @@ def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch, limit, value):
 def test_an_attempt_needs_states_that_differ_only_in_their_messages(monkeypatch, gain, gives_way):
     monkeypatch.setattr(turns, "message_gain", lambda *arguments: gain)
     tally = Tally(counts=Counts(state_at=float))
-    doubling = [turns.FIRST_STATES >> level for level in (3, 2, 1, 0)]
+    doubling = [thresholds.WORK_BEFORE_ATTEMPT >> level for level in (3, 2, 1, 0)]
     assert Turns(tally).ends_ordinary(None, doubling) == gives_way
 
 
@@ -248,7 +250,7 @@ def test_a_wrong_guess_ends_its_search_early(monkeypatch):
             return ()
 
     monkeypatch.setattr(likeness, "_WALK_COUNT", 0)
-    monkeypatch.setattr(likeness, "MIN_STATES", 64)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_GROUP_TEST", 64)
     report = sb.check(with_properties(Diverges, nobody_jumps), requests=100, reduce=True)
     report.assert_holds()
     assert 0 < all_states(report) - report.distinct < report.distinct / 10
@@ -374,7 +376,7 @@ class Streams(Pair):
 @pytest.mark.ci
 @pytest.mark.parametrize(("engine", "workers"), [("reference", 1), ("table", 2)])
 def test_a_pass_that_removes_an_early_message_ends_at_once(monkeypatch, engine, workers):
-    monkeypatch.setattr(pass_schedule, "MIN_STATES", 4)
+    monkeypatch.setattr(thresholds, "MIN_PASS_STATES", 4)
     model = with_properties(Streams, nothing_fails)
     report = sb.check(model, reduce=["dead-messages"], engine=engine, workers=workers)
     assert report.distinct == sb.check(model).distinct

@@ -22,6 +22,7 @@ from splitbrain.models.bully.model import Bully
 from splitbrain.models.paxos.model import Paxos
 from splitbrain.runs.recording import record
 from splitbrain.runs.rerun import rerun
+from splitbrain.search import thresholds
 from splitbrain.search.api import Counts, Limits
 from splitbrain.search.reductions import verified
 from splitbrain.semantics.reductions.dead_messages import DeadMessages
@@ -87,7 +88,7 @@ def test_a_false_claim_of_symmetry_is_given_up():
 @engines
 def test_a_pass_that_is_never_confirmed_does_not_hold(engine, monkeypatch):
     monkeypatch.setattr(DeadMessages, "refine", lambda self: True)
-    monkeypatch.setattr("splitbrain.checks.execution.passes.MOST_PASSES", 2)
+    monkeypatch.setattr(thresholds, "MAX_PASSES", 2)
     model = Paxos(ballots=1)
     report = check(model, reduce=["dead-messages"], engine=engine)
     assert report.reductions == [] and report.distinct == check(model).distinct
@@ -174,7 +175,7 @@ def test_a_patch_of_a_shipped_model_is_noticed(name, options):
 def test_a_verified_scope_has_the_digest_of_the_search_that_ran(monkeypatch):
     model = registry.find("paxos")
     row = catalogue.Scope(name="a", story="", reduce=True, properties=["agreement"], verified=["?"])
-    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 0)
+    monkeypatch.setattr(thresholds, "DEFERRED_TRIAL_STATES", 0)
     result = regression._scope(catalogue.read(model), row)
     plan = catalogue.plan_of_scope(model, row)
     expected = verified.digest(plan.system(), plan.properties, {"symmetry", "dead-messages"})

@@ -7,13 +7,14 @@ import splitbrain as sb
 from splitbrain.loading.transfer import MARK
 from splitbrain.properties.election import one_vote_per_term
 from splitbrain.properties.views.leaders import LeaderView
+from splitbrain.search import thresholds
 
 N1, N2 = sb.ids("n", 2)
 
 
 @pytest.fixture(autouse=True)
 def always_deferring(monkeypatch):
-    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 10**9)
+    monkeypatch.setattr(thresholds, "DEFERRED_TRIAL_STATES", 10**9)
 
 
 @frozen

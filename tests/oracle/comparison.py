@@ -10,6 +10,7 @@ from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.reducing.turns import Turns
 from splitbrain.checks.report import Report
 from splitbrain.loading.registry import Model
+from splitbrain.search import thresholds
 from splitbrain.search.api import Limits
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 
@@ -58,7 +59,7 @@ def searched(case, reduce=frozenset(), engine="auto"):
 def eagerly(monkeypatch):
     """Make every attempt, test every level, and take any group for symmetric until it is verified."""
     monkeypatch.setattr(Turns, "ends_ordinary", lambda self, symmetry, totals: True)
-    monkeypatch.setattr("splitbrain.checks.execution.pass_schedule.MIN_STATES", 0)
+    monkeypatch.setattr(thresholds, "MIN_PASS_STATES", 0)
     monkeypatch.setattr("splitbrain.checks.reducing.likeness._are_alike", lambda *arguments: True)
     # The properties would record the states of these walks.
     monkeypatch.setattr("splitbrain.checks.reducing.likeness._WALK_COUNT", 0)

@@ -14,6 +14,7 @@ from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.loading.registry import Model
+from splitbrain.search import thresholds
 from splitbrain.search.api import Limits
 from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.search.progress.recovery import BeyondBounds
@@ -49,7 +50,7 @@ def deterministic(monkeypatch):
 @pytest.fixture(autouse=True)
 def always_deferring(monkeypatch):
     """Test the reduction also if another search would be faster."""
-    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 10**9)
+    monkeypatch.setattr(thresholds, "DEFERRED_TRIAL_STATES", 10**9)
 
 
 @pytest.fixture(autouse=True)
@@ -108,7 +109,7 @@ def test_a_seeded_share():
 
 @pytest.mark.parametrize("models", iterations(2, release=8, soak=300))
 def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
-    monkeypatch.setattr("splitbrain.search.deferred.explorer.STATES_BEFORE_SURVEY", 0)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_SURVEY", 0)
     assert_agreement(12, models)
 
 

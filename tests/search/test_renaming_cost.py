@@ -4,7 +4,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from splitbrain.search.deferred import renaming_cost
+from splitbrain.search import thresholds
 
 GROUPS = tuple(sb.ids(kind, 3) for kind in "abc")
 COLLECTOR = sb.Id("collector", 0)
@@ -64,7 +64,7 @@ MODEL = f"{__file__}:Collecting"
 
 @pytest.fixture
 def few_free_renamings(monkeypatch):
-    monkeypatch.setattr(renaming_cost, "FREE_RENAMINGS", 100)
+    monkeypatch.setattr(thresholds, "FREE_RENAMINGS", 100)
 
 
 @pytest.mark.release

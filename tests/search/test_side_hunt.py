@@ -18,6 +18,7 @@ from splitbrain.loading import job_process
 from splitbrain.loading.registry import find
 from splitbrain.loading.transfer import MARK
 from splitbrain.models.paxos.model import Paxos
+from splitbrain.search import thresholds
 from splitbrain.search.api import Limits
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL
@@ -52,8 +53,8 @@ def found(report: Report) -> tuple[object, ...]:
 @pytest.fixture
 def early(monkeypatch):
     """Hunt beside a small search, as if it had no end in sight."""
-    monkeypatch.setattr(schedule, "MIN_STATES", 50)
-    monkeypatch.setattr(schedule, "STATES_PER_STEP", 0.01)
+    monkeypatch.setattr(thresholds, "WORK_BEFORE_WALKS", 50)
+    monkeypatch.setattr(thresholds, "WORK_PER_STEP", 0.01)
     monkeypatch.setattr(schedule, "projected", lambda totals: float("inf"))
 
 
@@ -122,7 +123,7 @@ def test_the_check_takes_the_walks_of_a_failed_process(early, delegating, monkey
 
 @pytest.mark.release
 def test_the_searches_of_a_check_take_each_walk_once(early, own_walks, monkeypatch):
-    monkeypatch.setattr(schedule, "STATES_PER_STEP", 10)
+    monkeypatch.setattr(thresholds, "WORK_PER_STEP", 10)
     monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 100)
     report = splitbrain.check(Paxos(ballots=1), reduce="auto").report
     assert report.reduced_after
@@ -157,13 +158,13 @@ def test_a_violation_in_a_walk_ends_the_search_though_other_properties_are_open(
     assert [result.verdict for result in report.results] == ["violated", "holds", "undetermined"]
     assert report.exploration.stopped == StopReason("violated")
     most = 2 * report.exploration.counts.distinct
-    monkeypatch.setattr(schedule, "STATES_PER_STEP", 1)
+    monkeypatch.setattr(thresholds, "WORK_PER_STEP", 1)
     longer = check(plan.searched(until="decided", limits=Limits(states=most)))
     assert longer.exploration.stopped == StopReason("states", most)
 
 
 def test_a_search_that_finds_it_itself_shows_a_shortest_run(early, monkeypatch):
-    monkeypatch.setattr(schedule, "GROWTH_AFTER_FINDING", 100)
+    monkeypatch.setattr(thresholds, "GROWTH_AFTER_FINDING", 100)
     report = check(unsafe(engine="table"))
     broken = report.results[0]
     assert broken.found is None and not report.exploration.walked

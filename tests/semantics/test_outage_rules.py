@@ -6,6 +6,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
+from splitbrain.search import thresholds
 from splitbrain.traces.messages import flights
 from splitbrain.traces.text.trace_text import trace_text
 from tests.support import streams
@@ -155,7 +156,7 @@ def test_a_possible_loss_is_no_livelock(engine):
 
 
 def test_deferred_replies_do_not_decide_a_quiescent_state_after_a_loss(monkeypatch):
-    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 10**9)
+    monkeypatch.setattr(thresholds, "DEFERRED_TRIAL_STATES", 10**9)
 
     @sb.at_rest()
     def no_gap_remains(nodes):

@@ -10,12 +10,8 @@ from collections.abc import Sequence
 
 import attrs
 
+from splitbrain.search import thresholds
 from splitbrain.semantics.reductions.dead_messages import DeadMessages
-
-#: A pass does not end with fewer states, because it has met too few of its mistakes.
-MIN_STATES = 1 << 9
-#: A pass does not end until it is larger by this factor than the last, which limits their number.
-GROWTH = 2
 
 
 @attrs.define
@@ -40,7 +36,7 @@ class PassSchedule:
         if not dead.is_refuted():
             self.sound_levels = len(totals)
             return False
-        if states < max(MIN_STATES, GROWTH * self.refuted_states):
+        if states < max(thresholds.MIN_PASS_STATES, thresholds.PASS_GROWTH * self.refuted_states):
             return False
         self.runs_to_end = not dead.look_ahead()
         return not self.runs_to_end

@@ -13,9 +13,10 @@ from splitbrain.checks.execution.pass_schedule import PassSchedule
 from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.execution.task import Task
 from splitbrain.errors import ModelError, NotApplicableError, SplitbrainError
+from splitbrain.search import thresholds
 from splitbrain.search.api import Exploration
 from splitbrain.search.checkpoints.stage import Stage
-from splitbrain.search.deferred.explorer import RELATIVE_STATE_COST, DeferringExplorer
+from splitbrain.search.deferred.explorer import DeferringExplorer
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
 from splitbrain.search.livelock import Livelock
 from splitbrain.search.monitor import Monitor
@@ -30,11 +31,8 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import Property
 
-MOST_PASSES = 40
 #: The name of a pass's description in a `Stage`.
 _PASS = "pass"
-#: The live messages in one state. A search that can be completed has far fewer.
-MOST_ECHOED_MESSAGES = 200
 #: By property, a function that builds its run once the system is unreduced.
 Routes = dict[str, Callable[[], Run]]
 
@@ -63,7 +61,7 @@ def search_in_passes(task: Task) -> SearchResult:
     explorer = None
     kept: dict[str, _Decision] = {}
     seconds = compiling = 0.0
-    while schedule.number <= MOST_PASSES:
+    while schedule.number <= thresholds.MAX_PASSES:
         if dead and _tests_each_level(task):
             task = task._replace(is_refuted=partial(schedule.is_refuted, dead))
         with stage.describing(_PASS, partial(_describe, schedule, dead)):
@@ -91,7 +89,7 @@ def search_in_passes(task: Task) -> SearchResult:
         task.tally.next_reason = "the last pass left out a message that matters"
         task.tally.begin_pass()
     name = DEAD_MESSAGES if DEAD_MESSAGES in reduce else DEFERRED_REPLIES
-    raise NotApplicableError(name, f"{MOST_PASSES} passes did not confirm it")
+    raise NotApplicableError(name, f"{thresholds.MAX_PASSES} passes did not confirm it")
 
 
 def _begin_removal(task: Task, look_ahead: Mapping[str, Any]) -> DeadMessages:
@@ -128,7 +126,7 @@ def _is_about_runs(prop: Property) -> bool:
 def _require_finite_echoes(tally: Tally, states: int) -> None:
     """Raise NotApplicableError if echoes seem to have no end. They would starve all other steps."""
     state_at = tally.counts.state_at
-    if state_at and len(state_at((states - 0.5) / states).flight) > MOST_ECHOED_MESSAGES:
+    if state_at and len(state_at((states - 0.5) / states).flight) > thresholds.MAX_ECHOED_MESSAGES:
         raise NotApplicableError(ECHOES, "they keep sending new messages")
 
 
@@ -143,9 +141,9 @@ def _one_pass(
         explorer = _deferring_explorer(task)
     monitor = explorer.monitor
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
-    side_hunt = task.side_hunt(monitor, RELATIVE_STATE_COST)
+    side_hunt = task.side_hunt(monitor, thresholds.DEFERRED_STATE_COST)
     task.tally.counts = explorer.counts
-    enough = after_level(task, side_hunt, RELATIVE_STATE_COST)
+    enough = after_level(task, side_hunt, thresholds.DEFERRED_STATE_COST)
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
     return SearchResult(
         side_hunt.complete(exploration) if side_hunt else exploration, monitor, "reference"

@@ -19,34 +19,11 @@ from splitbrain.checks.planner import PlannedSearch, plan_searches
 from splitbrain.checks.reducing.gain import dead_message_gain
 from splitbrain.checks.reducing.likeness import Groups, candidate_groups
 from splitbrain.errors import ModelError
+from splitbrain.search import thresholds
 from splitbrain.search.reductions.symmetry import count_renamings
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
 from splitbrain.search.side_hunt.projection import is_near_end, projected
-from splitbrain.search.work import PART_COST, STATES_PER_UNIT
-
-#: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.
-MANY_RENAMINGS = 24
-#: The states after which such a symmetry is used alone. Counterexamples remain shortest ones.
-STATES_BEFORE_SYMMETRY = 1 << 13
-#: The states after which it is used with the reductions of messages. Those need several passes and give
-#: longer counterexamples, so the plain search gets more time to find a shallow bug.
-STATES_BEFORE_PASSES = 1 << 18
-#: The states after which reductions are used if there are fewer renamings.
-STATES_BEFORE_WEAK_SYMMETRY = 1 << 20
-#: The states after which reductions are used if symmetry is not among them.
-STATES_WITHOUT_SYMMETRY = 1 << 21
-#: The states after which the gain is first estimated.
-STATES_BEFORE_SAMPLE = 1 << 17
-#: A plain search that is projected to have fewer states costs less than the passes of a reduction.
-STATES_WORTH_PASSES = 1 << 21
-#: Local states and histories are counted in the largest of these numbers of states that is reached.
-COUNTED_STATES = (1 << 14, 1 << 15)
-#: A search continues plainly while it is projected to grow by less than this factor.
-MIN_GROWTH = 4
-#: A search of a deep check would be cut off before most of those sizes. It is large once it has spent
-#: the first share of its work, and the second share of that on states rather than on calls.
-SPENT_SHARE = 0.25
-STATES_SHARE = 0.5
+from splitbrain.search.work import STATES_PER_UNIT
 
 
 def with_reductions(plan: Plan) -> Plan:
@@ -106,7 +83,7 @@ class SizeTest:
         Args:
             totals: Its number of states after each level.
         """
-        if is_near_end(totals, MIN_GROWTH):
+        if is_near_end(totals, thresholds.GROWTH_WORTH_REDUCTIONS):
             return False
         return self._is_worth(self._candidates, totals) and self._is_worth(
             self._find_groups(), totals
@@ -120,22 +97,27 @@ class SizeTest:
             return False
         if self._would_be_cut_off(states):
             return True
-        counted = max((count for count in COUNTED_STATES if count <= states), default=0)
-        if states >= min_states or PART_COST * self._parts(counted) >= min_states:
+        counted = max((count for count in thresholds.COUNTED_STATES if count <= states), default=0)
+        if (
+            states >= min_states
+            or thresholds.PART_COST_FOR_REDUCTIONS * self._parts(counted) >= min_states
+        ):
             return True
-        return projected(totals) >= STATES_WORTH_PASSES and self._has_large_gain(prospect, states)
+        return projected(totals) >= thresholds.WORK_WORTH_PASSES and self._has_large_gain(
+            prospect, states
+        )
 
     def _would_be_cut_off(self, states: int) -> bool:
         """Whether the states, which reductions can shrink, are using up the work of a deep check."""
         spent = self._tally.current_work
-        if self._deep_work is None or spent < SPENT_SHARE * self._deep_work:
+        if self._deep_work is None or spent < thresholds.SPENT_SHARE * self._deep_work:
             return False
-        return states / STATES_PER_UNIT >= STATES_SHARE * spent
+        return states / STATES_PER_UNIT >= thresholds.STATES_SHARE * spent
 
     def _has_large_gain(self, prospect: _Prospect, states: int) -> bool:
         """Whether dead messages make the reductions as strong as the symmetry of many nodes."""
         state_at = self._tally.counts.state_at
-        if states < STATES_BEFORE_SAMPLE or not (prospect.removes_messages and state_at):
+        if states < thresholds.WORK_BEFORE_SAMPLE or not (prospect.removes_messages and state_at):
             return False
         if states >= 2 * self._sampled_at_states:
             self._sampled_at_states = states
@@ -145,7 +127,7 @@ class SizeTest:
                 # If a run has that call, the search reports it with a trace.
                 self._gain = 0.0
         is_fresh = states == self._sampled_at_states
-        return is_fresh and self._gain * prospect.renamings >= MANY_RENAMINGS
+        return is_fresh and self._gain * prospect.renamings >= thresholds.MANY_RENAMINGS
 
 
 def _prospect(
@@ -166,7 +148,7 @@ def _prospect(
         can_reduce=any(further),
         removes_messages=all(DEAD_MESSAGES in reductions for reductions in further),
         renamings=renamings if all(SYMMETRY in reductions for reductions in further) else 1,
-        needs_only_symmetry=further == [{SYMMETRY}] and renamings >= MANY_RENAMINGS,
+        needs_only_symmetry=further == [{SYMMETRY}] and renamings >= thresholds.MANY_RENAMINGS,
     )
 
 
@@ -174,7 +156,11 @@ def _min_states(reductions: frozenset[str], renamings: int) -> float:
     if not reductions:
         return inf
     if SYMMETRY not in reductions:
-        return STATES_WITHOUT_SYMMETRY
-    if renamings < MANY_RENAMINGS:
-        return STATES_BEFORE_WEAK_SYMMETRY
-    return STATES_BEFORE_SYMMETRY if reductions == {SYMMETRY} else STATES_BEFORE_PASSES
+        return thresholds.WORK_WITHOUT_SYMMETRY
+    if renamings < thresholds.MANY_RENAMINGS:
+        return thresholds.WORK_BEFORE_WEAK_SYMMETRY
+    return (
+        thresholds.WORK_BEFORE_SYMMETRY
+        if reductions == {SYMMETRY}
+        else thresholds.WORK_BEFORE_PASSES
+    )

@@ -10,16 +10,12 @@ import attrs
 
 from splitbrain.checks.execution.task import Task
 from splitbrain.errors import ModelError
+from splitbrain.search import thresholds
 from splitbrain.search.request import DEFERRED_REPLIES
 from splitbrain.semantics.calls.merged_views import Declaration, WrongGuessError, can_track_reads
 from splitbrain.semantics.calls.view_reads import can_be_recorded
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import Fields
-
-#: A call that tests a guess costs about as much as this many plain calls.
-TESTED_CALL_COST = 4
-#: It also costs about as much as visiting this many states, or as computing one new local state.
-STATES_PER_CALL = 50
 
 
 class FieldInference:
@@ -63,8 +59,10 @@ def review_guess(task: Task, declaration: Declaration, calls: int, gain: float) 
     if task.request.stage and task.request.stage.is_unread:
         # The stored search has passed its reviews, and its states are not counted yet.
         return
-    search_cost = task.tally.counts.distinct / STATES_PER_CALL + len(task.system.model_cache.value)
-    if gain < TESTED_CALL_COST and calls > search_cost:
+    search_cost = task.tally.counts.distinct / thresholds.CALL_COST + len(
+        task.system.model_cache.value
+    )
+    if gain < thresholds.MIN_GAIN_OF_GUESS and calls > search_cost:
         raise WrongGuessError(declaration.name, None)
 
 

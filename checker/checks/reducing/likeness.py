@@ -15,6 +15,7 @@ from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import ModelError, NotApplicableError
 from splitbrain.host.undo import restoring
+from splitbrain.search import thresholds
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.symmetry import Symmetry, count_renamings
 from splitbrain.search.request import SYMMETRY
@@ -30,9 +31,6 @@ Groups = tuple[tuple[Id, ...], ...]
 _WALK_COUNT = 2 * STYLE_COUNT
 #: Six processes have this many. In the worst case, a state and a call each cost all renamings.
 MAX_RENAMINGS = 720
-#: A search tests its groups at this number of states, and again whenever it has grown by the factor.
-MIN_STATES = 1 << 12
-GROWTH = 4
 #: Each test takes the steps of this many states, from the newer half of the search.
 SAMPLED_STATES = 8
 
@@ -108,14 +106,14 @@ class GroupTest:
     def __init__(self, plan: Plan, tally: Tally) -> None:
         self._plan = plan
         self._tally = tally
-        self._due_states = MIN_STATES
+        self._due_states = thresholds.STATES_BEFORE_GROUP_TEST
 
     def __call__(self, states: int) -> None:
         """Call this after each level. Raises NotApplicableError if the groups are wrong."""
         state_at = self._tally.counts.state_at
         if states < self._due_states or state_at is None:
             return
-        self._due_states = GROWTH * states
+        self._due_states = thresholds.GROUP_TEST_GROWTH * states
         system = self._plan.system()
         monitor = Monitor(system, self._plan.properties, system.folds)
         value = system.model_cache.value

@@ -9,6 +9,7 @@ from time import monotonic
 from typing import Any
 
 from splitbrain.errors import CallError, NotApplicableError, SplitbrainError
+from splitbrain.search import thresholds
 from splitbrain.search.api import Counts, Enough, Exploration, Progress
 from splitbrain.search.deferred.canonical import Canonical
 from splitbrain.search.deferred.cells import Cells, Key, Leg, bits
@@ -26,17 +27,6 @@ from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import same_items
-
-#: The approximate cost of a state, relative to the compiled search.
-RELATIVE_STATE_COST = 100
-#: Beyond this many states, a pass continues only if the reduction can make up for that.
-TRIAL_STATES = 1_000
-#: Beyond this many states, a pass tests its dead messages after each level.
-STATES_BEFORE_SURVEY = 1_000
-#: The gain grows exponentially with the number of peers that reply.
-LEAST_PROCESSES = 4
-#: The states for which a stored state must stand, on average.
-MIN_REPRESENTED_STATES = 10
 
 
 class DeferringExplorer:
@@ -134,7 +124,7 @@ class DeferringExplorer:
                     stopped = self._request.find_end(self.monitor, len(parents), level_done=True)
                 if stopped := stopped or watchdog.stop_reason():
                     return stopped
-                if len(parents) > TRIAL_STATES and not self._is_refuted:
+                if len(parents) > thresholds.DEFERRED_TRIAL_STATES and not self._is_refuted:
                     self._require_gain()
                 if progress and not at % 64:
                     progress(counts)
@@ -163,7 +153,7 @@ class DeferringExplorer:
             if enough and (stopped := enough(len(parents))):
                 return stopped
             dead = self._system.dead_messages
-            if dead and len(parents) > STATES_BEFORE_SURVEY and not self._is_refuted:
+            if dead and len(parents) > thresholds.STATES_BEFORE_SURVEY and not self._is_refuted:
                 self._is_refuted = dead.is_refuted()
 
     def _canonical(self, state: Key) -> Key:
@@ -187,9 +177,9 @@ class DeferringExplorer:
 
     def _require_gain(self) -> None:
         expanded = self.counts.distinct - self.counts.frontier
-        if len(self._system.ids) < LEAST_PROCESSES:
+        if len(self._system.ids) < thresholds.MIN_DEFERRING_PROCESSES:
             few = "nodes"
-        elif self._expansion.represented < MIN_REPRESENTED_STATES * expanded:
+        elif self._expansion.represented < thresholds.MIN_REPRESENTED_STATES * expanded:
             few = "deferred steps"
         else:
             return

@@ -6,16 +6,10 @@ The cost is a count, and so the decision is the same on every machine.
 """
 
 from splitbrain.errors import NotApplicableError
+from splitbrain.search import thresholds
 from splitbrain.search.deferred.canonical import Canonical
 from splitbrain.search.reductions.symmetry import Symmetry, count_renamings
 from splitbrain.search.request import SYMMETRY
-
-#: Any search may rename this many values and states, which takes about three seconds.
-FREE_RENAMINGS = 200_000
-#: Each stored state pays for this many more. Raft with five nodes needs ten.
-MIN_RENAMINGS_PER_STATE = 50
-#: In a large group, a state pays for this share of the states for which it may stand.
-SHARE_OF_ORBIT = 0.25
 
 
 class RenamingCost:
@@ -24,13 +18,15 @@ class RenamingCost:
     def __init__(self, symmetry: Symmetry) -> None:
         self._generators = symmetry.renamings
         self._permutations = count_renamings(symmetry.groups)
-        self._per_state = max(MIN_RENAMINGS_PER_STATE, SHARE_OF_ORBIT * self._permutations)
+        self._per_state = max(
+            thresholds.MIN_RENAMINGS_PER_STATE, thresholds.SHARE_OF_ORBIT * self._permutations
+        )
 
     def require_gain(self, canonical: Canonical, stored_states: int) -> None:
         """Raise NotApplicableError if the cost so far is too high."""
         renamed_values = sum(len(generator.image) for generator in self._generators)
         cost = renamed_values + canonical.exchanges
-        if cost > FREE_RENAMINGS + self._per_state * stored_states:
+        if cost > thresholds.FREE_RENAMINGS + self._per_state * stored_states:
             raise NotApplicableError(
                 SYMMETRY,
                 f"the {self._permutations:,} renamings of each local state cost too much for the few"

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import attrs
 
+from splitbrain.search import thresholds
 from splitbrain.search.api import Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Monitor
@@ -29,39 +30,18 @@ from splitbrain.spec.values import Id
 if TYPE_CHECKING:
     from splitbrain.search.hunt.trial import Finding
 
-#: A search hunts once it has this many states, if it is projected to grow by more than MIN_GROWTH.
-MIN_STATES = 1 << 19
-MIN_GROWTH = 16
-#: It then takes one step for this many states, which costs a small part of its time.
-STATES_PER_STEP = 400
-#: Beyond this many steps, they grow only with the square root of the states. Of the catalogued bugs
-#: that 60,000 steps find in five nodes, at least four in five need fewer than these.
-FULL_SHARE_STEPS = 10_000
-#: With this many processes of one role an unreduced search rarely completes. It hunts after
-#: EARLY_STATES states, with one step for each state, up to EARLY_STEPS.
-LARGE_CLUSTER = 6
-EARLY_STATES = 1 << 14
-EARLY_STEPS = 40_000
-#: A reduced search can take long to reach a bug. Before it, the hunt therefore gets one step for this
-#: many states, up to MAX_LAST_STEPS.
-STATES_PER_LAST_STEP = 80
-MAX_LAST_STEPS = 5_000
-#: After a finding, the search continues until it has grown by this factor, and then while it is
-#: projected to complete within the same factor.
-GROWTH_AFTER_FINDING = 4
-
 
 def steps_due(states: int) -> int:
     """The total steps of the hunt after this many states. They keep growing, but their share falls."""
-    if states < MIN_STATES:
+    if states < thresholds.WORK_BEFORE_WALKS:
         return 0
-    full_share = int(states / STATES_PER_STEP)
-    return min(full_share, isqrt(full_share * FULL_SHARE_STEPS))
+    full_share = int(states / thresholds.WORK_PER_STEP)
+    return min(full_share, isqrt(full_share * thresholds.FULL_SHARE_STEPS))
 
 
 def is_large_cluster(ids: Iterable[Id]) -> bool:
     """Whether one role has LARGE_CLUSTER processes."""
-    return max(Counter(id.kind for id in ids).values()) >= LARGE_CLUSTER
+    return max(Counter(id.kind for id in ids).values()) >= thresholds.LARGE_CLUSTER
 
 
 class SideWalkers(NamedTuple):
@@ -135,14 +115,14 @@ class SideHunt:
         work = distinct * self._cost
         decided = frozenset(self._monitor.decided)
         if self._enough:
-            is_over = distinct >= self._enough and size > GROWTH_AFTER_FINDING * distinct
+            is_over = distinct >= self._enough and size > thresholds.GROWTH_AFTER_FINDING * distinct
             return self._reason_after_finding() if is_over else None
         if self._walker is None:
             return None
         steps = steps_due(work)
-        if self._is_hopeless and distinct >= EARLY_STATES:
-            steps += min(distinct, EARLY_STEPS)
-        if not steps or size <= MIN_GROWTH * distinct:
+        if self._is_hopeless and distinct >= thresholds.EARLY_STATES:
+            steps += min(distinct, thresholds.EARLY_STEPS)
+        if not steps or size <= thresholds.GROWTH_WORTH_WALKS * distinct:
             return None
         self._due = _Allowance(self._walker, steps, distinct, decided)
         # A finding never ends the search before the next level is complete, so that may begin.
@@ -170,7 +150,7 @@ class SideHunt:
             (walker.length_of(name) for name, walker in self._findings.items()), default=0
         )
         levels = deepest - len(self._totals)
-        is_near = projected(self._totals, levels) <= GROWTH_AFTER_FINDING * distinct
+        is_near = projected(self._totals, levels) <= thresholds.GROWTH_AFTER_FINDING * distinct
         return None if is_near else self._reason_after_finding()
 
     def _reason_after_finding(self) -> StopReason:
@@ -203,7 +183,7 @@ class SideHunt:
             wanted = self._names.difference(self._findings)
             self._findings |= {name: due.walker for name in found if name in wanted}
             if self._suffice(due.decided, {*self._findings}):
-                self._enough = GROWTH_AFTER_FINDING * due.states
+                self._enough = thresholds.GROWTH_AFTER_FINDING * due.states
                 return True
         return False
 
@@ -217,10 +197,10 @@ class SideHunt:
         self._catch_up()
         if not self._enough:
             states = self._totals[-1]
-            steps = min(states // STATES_PER_LAST_STEP, MAX_LAST_STEPS)
+            steps = min(states // thresholds.STATES_PER_LAST_STEP, thresholds.MAX_LAST_STEPS)
             self._due = _Allowance(self._walker, steps, states, frozenset(self._monitor.decided))
             self._catch_up()
-        return self.has_enough or (self._is_hopeless and self._totals[-1] < EARLY_STEPS)
+        return self.has_enough or (self._is_hopeless and self._totals[-1] < thresholds.EARLY_STEPS)
 
     def _cover_all(self, names: set[str]) -> bool:
         return all(prop.name in names for prop in self._monitor.properties)

@@ -11,9 +11,10 @@ from splitbrain.checks.check import check
 from splitbrain.checks.grades import Grade
 from splitbrain.deep import schedule
 from splitbrain.loading.transfer import MARK
+from splitbrain.search import thresholds
 from splitbrain.search.hunt.strategies.mix import hunt_seed
-from splitbrain.search.side_hunt import episode_schedule, walker
-from splitbrain.search.side_hunt.episode_schedule import MIN_LENGTH, EpisodeSchedule
+from splitbrain.search.side_hunt import walker
+from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.formats.schedule import dump
 
@@ -32,12 +33,12 @@ def growing(last):
 
 def test_a_short_search_gets_no_episodes():
     assert work_due(growing(2_000_000)) == 0
-    assert work_due(growing(4_000_000)) > MIN_LENGTH
+    assert work_due(growing(4_000_000)) > 240_000
 
 
 def test_a_search_with_few_states_is_long_if_it_has_many_local_states():
     assert work_due(growing(200_000), parts=1_000) == 0
-    assert work_due(growing(200_000), parts=8_000) > MIN_LENGTH
+    assert work_due(growing(200_000), parts=8_000) > 240_000
 
 
 def test_a_search_that_will_end_soon_gets_no_episodes():
@@ -70,9 +71,9 @@ def found(report):
 
 @pytest.mark.release
 def test_a_deep_finding_ends_the_search_at_once_on_each_engine_and_with_workers(monkeypatch):
-    monkeypatch.setattr(episode_schedule, "MIN_STATES", 0)
-    monkeypatch.setattr(episode_schedule, "MIN_LENGTH", 1_000)
-    monkeypatch.setattr(episode_schedule, "LENGTH_FACTOR", 1_000)
+    monkeypatch.setattr(thresholds, "WORK_BEFORE_COUNTING", 0)
+    monkeypatch.setattr(thresholds, "WORK_BEFORE_EPISODES", 60_000)
+    monkeypatch.setattr(thresholds, "EPISODES_FACTOR", 1_000)
     report = check(plan_of(Faulty(), engine="reference"))
     assert [*report.exploration.walked] == ["reads_are_fresh"]
     assert report.exploration.counts.distinct < 10_000
@@ -130,7 +131,7 @@ def test_episodes_change_nothing_in_a_search_that_holds(request):
 
 @pytest.mark.parametrize("growth", [1, 1_000])
 def test_the_search_goes_on_to_a_shortest_run_only_if_that_is_near(early, monkeypatch, growth):
-    monkeypatch.setattr("splitbrain.search.side_hunt.schedule.GROWTH_AFTER_FINDING", growth)
+    monkeypatch.setattr(thresholds, "GROWTH_AFTER_FINDING", growth)
     report = check(sb.Simulation(Office(), requests=5).plan)
     assert report.verdict == "violated"
     assert bool(report.exploration.walked) == (growth == 1)
