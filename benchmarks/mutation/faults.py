@@ -12,8 +12,11 @@ from attrs import frozen
 GRANTS = {
     "search/monitor.py": ("verdict",),
     "search/progress/settling.py": (),
+    "checks/passing.py": (),
+    "checks/revision.py": (),
     "checks/provisional/crashed_nodes.py": (),
-    "checks/reducing/set_attempt.py": (),
+    "checks/provisional/last_copies.py": (),
+    "checks/provisional/set_attempt.py": (),
     "runs/continuation.py": ("_judged",),
     "checks/report.py": ("exit_code",),
     "api.py": ("assert_holds",),

@@ -14,7 +14,7 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
 3. `sequence.py` plans again if a plain search proves large or runs out of memory
    (`reducing/auto_reduction.py`), or if a reduction turns out not to apply. `reducing/likeness.py` then
    finds an undeclared symmetry. If most states differ only in their messages, the search takes turns
-   (`reducing/turns.py`) with an attempt on a set network (`reducing/set_attempt.py`). A checkpoint
+   (`reducing/turns.py`) with an attempt on a set network (`provisional/set_attempt.py`). A checkpoint
    stores these decisions (`position.py`).
 4. `confirmation/` tests what the search has assumed: that handlers are deterministic, that the model
    is symmetric, and that each counterexample replays. `watch/` tests that no result depends on the

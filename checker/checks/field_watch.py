@@ -10,7 +10,7 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.tally import Meter
 from splitbrain.checks.execution.task import Task
 from splitbrain.checks.read_names import names_read
 from splitbrain.loading.expressions import attributes_of, view_attributes
@@ -62,11 +62,12 @@ class FieldWatch:
                 name for name in attributes_of(view) if shifts.span(_value(view, name))
             }
 
-    def record(self, tally: Tally) -> None:
+    def record(self, meter: Meter) -> None:
         """Add the result to that of the earlier searches of a check."""
-        tally.changed_fields |= self.changed
+        read = dict(meter.earlier.read_fields)
         for name, by_class in self._read.items():
-            tally.read_fields.setdefault(name, set()).update(*by_class.values())
+            read[name] = set(read.get(name, ())).union(*by_class.values())
+        meter.record(read_fields=read, changed_fields=meter.earlier.changed_fields | self.changed)
 
 
 def record_unchanged_fields(task: Task) -> None:
@@ -84,7 +85,7 @@ def record_unchanged_fields(task: Task) -> None:
                 watch.add_view(prop, process, view)
     if spread_of(task.system.protocol):
         watch.exclude_epochs(model.shifts)
-    watch.record(task.tally)
+    watch.record(task.meter)
 
 
 def _fields_read(prop: Property, view: Any) -> set[str]:

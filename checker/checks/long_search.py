@@ -13,10 +13,9 @@ from attrs import evolve
 from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
-from splitbrain.checks.position import stored_descriptions
 from splitbrain.checks.reducing.auto_reduction import with_reductions
 from splitbrain.errors import AssumptionError, UsageError
-from splitbrain.migrations.checkpoints import ReleasedCode
+from splitbrain.migrations.checkpoints import ReleasedCode, stage_of
 from splitbrain.search.checkpoints.model_code import ModelCode
 from splitbrain.search.checkpoints.policy import DEFAULT_INTERVAL_SECONDS, CheckpointPolicy
 from splitbrain.search.checkpoints.sharding import Sharding
@@ -66,30 +65,13 @@ def _lost_reductions(plan: Plan, options: Collection[str]) -> dict[str, str]:
     return {name: why for name, why in dropped.items() if name in in_memory}
 
 
-def without_checkpoints(plan: Plan) -> Plan:
-    """The plan of a further search, which may still spill."""
-    sharding = plan.request.sharding and evolve(plan.request.sharding, fallback=None)
-    return plan.searched(checkpoints=None, sharding=sharding)
-
-
-def has_next_checkpoint(plan: Plan) -> bool:
-    """Whether a resumed check had gone on from the search that its checkpoint has."""
-    policy = plan.request.checkpoints
-    return bool(
-        policy and policy.resume and policy.part(policy.directory / policy.NEXT, 0).exists()
-    )
-
-
-def with_next_checkpoint(plan: Plan) -> Plan:
-    """The plan whose checkpoints go to a subdirectory. A resumed check continues the one in there."""
-    policy = plan.request.checkpoints
-    if policy is None:
-        return plan
+def next_checkpoint(policy: CheckpointPolicy) -> CheckpointPolicy:
+    """The policy that writes to a subdirectory. A resumed check continues the checkpoint in there."""
     directory = policy.directory / policy.NEXT
     if not directory.exists():
         policy.stage.created.append(directory)
     _create(directory)
-    has_stored = has_next_checkpoint(plan)
+    has_stored = policy.has_next()
     policy = evolve(policy, directory=directory, resume=has_stored)
     if has_stored:
         policy = _resuming(policy)
@@ -97,7 +79,7 @@ def with_next_checkpoint(plan: Plan) -> Plan:
         from splitbrain.table.search.checkpoint_files import require_room
 
         require_room(directory)
-    return plan.searched(checkpoints=policy)
+    return policy
 
 
 def discard_interim_checkpoint(plan: Plan) -> None:
@@ -210,7 +192,7 @@ def _resuming(policy: CheckpointPolicy) -> CheckpointPolicy:
         with part.reading():
             why = policy.why_outdated(part.meta)
             if not why:
-                policy.stage.resume(stored_descriptions(part.meta))
+                policy.stage.resume(stage_of(part.meta))
                 return policy
     else:
         why = policy.why_outdated({})  # There is only OLD_FILE.

@@ -9,7 +9,7 @@ import attrs
 from splitbrain.checks.client_views import require_clients
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.execution.engines import SearchResult
-from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.tally import Meter
 from splitbrain.checks.execution.task import Task
 from splitbrain.checks.field_watch import record_unchanged_fields
 from splitbrain.checks.hunt_runner.unevaluated import unevaluated
@@ -17,7 +17,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, kind_of
 from splitbrain.checks.provisional.crashed_nodes import reset_readers
 from splitbrain.checks.provisional.last_copies import can_examine_copies, have_second_copies
-from splitbrain.checks.reducing.field_inference import FieldInference, review_guess
+from splitbrain.checks.reducing.field_inference import Corrections, guesses, review_guess
 from splitbrain.checks.refining import with_refinements
 from splitbrain.checks.report import (
     Report,
@@ -40,7 +40,7 @@ from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.epochs import spread_of
 
 
-def new_task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun: float) -> Task:
+def new_task(plan: Plan, system: System, search: PlannedSearch, meter: Meter, begun: float) -> Task:
     """The task of a search.
 
     Args:
@@ -63,7 +63,7 @@ def new_task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, be
         plan.properties,
         attrs.evolve(request, livelocks=resting),
         Watchdog(request.limits.seconds, request.limits.memory, begun),
-        tally,
+        meter,
         reductions=search.reductions,
         symmetry=symmetry,
         coverage=(*system.event_names.of_handlers.values(), *allowed_faults(system)),
@@ -71,7 +71,7 @@ def new_task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, be
 
 
 @restoring
-def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldInference) -> Report:
+def run_search(plan: Plan, search: PlannedSearch, task: Task, corrections: Corrections) -> Report:
     """Run and confirm one search.
 
     Args:
@@ -82,15 +82,15 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
     examines_copies = can_examine_copies(plan, task)
     system.model_cache.keeps_calls |= examines_copies
     with task.watchdog:
-        found = _search(plan, task, inference)
+        found = _search(plan, task, corrections)
         # A search may add properties, such as one for each panic.
         plan = attrs.evolve(plan, properties=found.monitor.properties)
         searched = monotonic()
         limits = system.model_cache.limits_reached()
         # Confirmation adds views that no run has.
         record_unchanged_fields(task)
-        if task.progress and kind.is_exhaustive:
-            task.progress(attrs.evolve(found.exploration.counts, phase="checking the model"))
+        if kind.is_exhaustive:
+            task.meter.show(attrs.evolve(found.exploration.counts, phase="checking the model"))
         confirmed = confirm(plan, task, found)
         has_second_copies = True
         readers = {}
@@ -109,7 +109,8 @@ def run_search(plan: Plan, search: PlannedSearch, task: Task, inference: FieldIn
         exploration = attrs.evolve(exploration, stopped=StopReason("interrupted"))
         confirmed.exploration = exploration
     if exploration.complete:
-        task.tally.complete_systems |= {prop.name: system for prop in plan.properties}
+        systems = {prop.name: system for prop in plan.properties}
+        task.meter.record(complete_systems={**task.meter.earlier.complete_systems, **systems})
     results = (
         attrs.evolve(
             each, has_second_copies=has_second_copies, reset_readers=readers.get(each.property)
@@ -146,17 +147,17 @@ def _fault_notes(system: System) -> tuple[str, ...]:
     return (f"a failed disk stops {who}, as a crash does{why}",)
 
 
-def _search(plan: Plan, task: Task, inference: FieldInference) -> SearchResult:
+def _search(plan: Plan, task: Task, corrections: Corrections) -> SearchResult:
     try:
         require_clients(task.system)
-        guesses = inference.guesses(task)
+        guessed = guesses(task, corrections)
     except Stopped as stopped:
         # A guess needs the initial views, and a limit can end a call that does not return.
         counts = Counts(coverage=dict.fromkeys(task.coverage, 0))
         return SearchResult(
             Exploration(counts, stopped.reason, 0.0, {}), task.monitor(), "reference"
         )
-    task.system.assume_fields(guesses, partial(review_guess, task))
+    task.system.assume_fields(guessed, partial(review_guess, task))
     try:
         return with_refinements(kind_of(plan).run, plan, task)
     except NotApplicableError, IncompleteFieldsError:

@@ -19,7 +19,8 @@ def report_of(agenda: Agenda) -> Report:
         if result.verdict is Verdict.HOLDS and not is_granted:
             result = Result(result.property, Verdict.UNDETERMINED, reason, None)
         results.append(result)
-    return attrs.evolve(report, results=tuple(results))
+    tally = report.tally.with_costs_of(agenda.tally)
+    return attrs.evolve(report, results=tuple(results), tally=tally, seconds=agenda.seconds)
 
 
 def _is_shown(report: Report, result: Result) -> bool:

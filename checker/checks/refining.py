@@ -30,7 +30,7 @@ def with_refinements(
     found = run(plan, task)
     exploration = found.exploration
     found.monitor.decided |= monitor.decided
-    task.tally.uncover(runs)
+    task.meter.uncover(runs.keys())
     exploration = attrs.evolve(
         exploration,
         runs=exploration.runs | runs,

@@ -136,6 +136,13 @@ class Report:
     #: the whole model, in which the counterexamples begin.
     continues_a_run: bool = False
     tally: Tally = attrs.field(factory=Tally, eq=False)
+    #: Why a search that tests a result of this one is incomplete.
+    test_stopped: StopReason | None = None
+
+    @property
+    def stopped(self) -> StopReason | None:
+        """Why some search of the check is incomplete; None if all are complete."""
+        return self.exploration.stopped or self.test_stopped
 
     def only_violations(self) -> Report:
         """This report of one search, as if it had checked only the violated properties."""
@@ -146,8 +153,6 @@ class Report:
             exploration=attrs.evolve(self.exploration, stopped=StopReason("decided")),
             results=results,
             searches=(attrs.evolve(self.searches[0], properties=names),),
-            # The check adds them as those of a discarded search.
-            seconds=Seconds(),
         )
 
     @property
@@ -268,7 +273,6 @@ def merged(
         system=resting.system,
         exploration=_merged_exploration([report.exploration for report in reports], stopped),
         results=_merged_results(plan, reports, stopped, undecidable),
-        seconds=sum((report.seconds for report in reports), Seconds()),
         symmetry_checked=min(report.symmetry_checked for report in reports),
         limits=() if stopped else tuple(dict.fromkeys(name for r in reports for name in r.limits)),
         searches=tuple(search for report in reports for search in report.searches),

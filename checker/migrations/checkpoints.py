@@ -1,4 +1,4 @@
-"""Recognises the digests that earlier releases have stored for the code of a model.
+"""Translates the headers of earlier checkpoints, and recognises their digests of the code of a model.
 
 `tests/compatibility/digests.py` writes `released_digests.json`, and describes it.
 """
@@ -12,6 +12,64 @@ from typing import Any
 
 from splitbrain.search.checkpoints.code_digest import code_digest, parse_behaviour, text_digest
 from splitbrain.search.checkpoints.model_code import SHIPPED_PREFIX, ModelCode
+from splitbrain.search.checkpoints.stage import AGENDA, SEARCH
+from splitbrain.search.request import SYMMETRY
+
+#: Version 2 has counted the work of an attempt in units of this many states.
+_STATES_PER_UNIT = 3
+
+
+def stage_of(meta: Mapping[str, Any]) -> dict[str, Any]:
+    """The `Stage` in the header of a checkpoint of any version. Raises LookupError if it is damaged."""
+    stage = dict(meta.get("stage") or {})
+    if not stage:
+        # Version 1 has a single search, whose only reduction can be symmetry.
+        symmetry = bool(meta["identity"]["symmetry"])
+        stage = {
+            "check": {"symmetry": symmetry},
+            SEARCH: {"reductions": [SYMMETRY] if symmetry else []},
+        }
+    if AGENDA in stage:
+        return stage
+    # Version 2 has a position of the check and one of its attempt. Both have the same totals.
+    position = stage.pop("check")
+    question: dict[str, Any] = {"purpose": "asked"}
+    if names := stage[SEARCH].get("properties"):
+        question["open"] = [name for name in names if not name.startswith("the precondition of ")]
+    jobs = [{"question": question, "method": _method(position, position)}]
+    if attempt := stage.pop("attempt", None):
+        jobs.insert(0, {"question": {"purpose": "attempt"}, "method": _method(attempt, position)})
+    tally = {
+        "states": position.get("earlier_states", 0),
+        "pass_number": position.get("pass_number", 1),
+        "covered_steps": position.get("covered_steps", {}),
+        "covered_if_symmetric": position.get("covered_if_symmetric", {}),
+    }
+    return stage | {AGENDA: {"jobs": jobs, "tally": tally}}
+
+
+def _method(position: Mapping[str, Any], of_check: Mapping[str, Any]) -> dict[str, Any]:
+    same = (
+        "symmetry",
+        "reduce",
+        "reduce_when_large",
+        "automatic",
+        "failed_shortcuts",
+        "reduced_after",
+    )
+    turns = of_check.get("turns")
+    return {
+        **{name: position[name] for name in same if name in position},
+        "groups": position.get("found_groups", []),
+        "dropped": dict.fromkeys(position.get("dropped", ()), "the stored search began without it"),
+        "field_corrections": position.get("field_corrections"),
+        "turns": turns
+        and {
+            "ordinary_work": turns["due_states"],
+            "attempt_work": _STATES_PER_UNIT * turns["attempt_work"],
+            "projected_work": turns["ordinary_size"],
+        },
+    }
 
 
 class ReleasedCode(ModelCode):

@@ -7,10 +7,11 @@ import pytest
 
 from splitbrain import check
 from splitbrain.catalogue import catalogue
+from splitbrain.checks.agenda import first_agenda
 from splitbrain.checks.check import check as check_plan
-from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.tally import Meter
+from splitbrain.checks.pace import Pace
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.reducing import auto_reduction
 from splitbrain.checks.reducing.default_reductions import with_default_reductions
 from splitbrain.errors import SplitbrainError
@@ -57,9 +58,11 @@ def test_a_nearly_complete_search_continues(monkeypatch, growth, states):
 @pytest.mark.parametrize(("small_levels", "is_large"), [(4, False), (2_000, True)])
 def test_a_flat_tail_is_large_only_once_it_has_most_states(small_levels, is_large):
     plan = check(Dials(nodes=4), reduce="auto").report.plan
-    size_test = auto_reduction.SizeTest(plan, plan_searches(plan).searches[0], {}, Tally(), tuple)
+    job = first_agenda(plan).next_job()
+    search = job.next_search()
+    pace = Pace(job, search, Meter(), prospects=auto_reduction.Prospects(plan, search, {}, tuple))
     sizes = [1, 1_000, 100_000, 1_000, *[100] * small_levels]
-    assert size_test.is_large(list(accumulate(sizes))) is is_large
+    assert pace.is_large(list(accumulate(sizes))) is is_large
 
 
 def test_the_plain_search_frees_its_tables_before_the_change(early, monkeypatch):

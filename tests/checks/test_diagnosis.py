@@ -16,8 +16,8 @@ from splitbrain.checks.diagnosis import advisor
 from splitbrain.checks.diagnosis.growth import growing
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.variety import Variety
+from splitbrain.checks.pace import Pace
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.checks.reducing.likeness import find_groups
 from splitbrain.checks.wording.summary import coverage, remarks
 from splitbrain.cli.options.model_options import choose
@@ -65,7 +65,7 @@ def test_a_violation_is_announced_only_if_no_pass_can_withdraw_it(fault, reduce,
 
 @pytest.mark.release
 def test_counts_include_the_search_before_the_reductions(monkeypatch, command):
-    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 50)
+    monkeypatch.setattr(Pace, "is_large", lambda self, totals: totals[-1] > 50)
     earlier = []
     plan = plan_of(Election).searched(reduce_when_large=frozenset(REDUCTIONS))
     report = check(plan, lambda counts: earlier.append(counts.earlier))

@@ -34,7 +34,7 @@ def sampling(monkeypatch):
     monkeypatch.setattr(thresholds, "WORK_WORTH_PASSES", 300)
     monkeypatch.setattr(thresholds, "MAX_LAST_STEPS", 0)
     # A symmetry would multiply the gain.
-    monkeypatch.setattr("splitbrain.checks.sequence.find_groups", lambda plan: ())
+    monkeypatch.setattr("splitbrain.checks.run.find_groups", lambda plan: ())
 
 
 def reduced_after(**options):
@@ -66,7 +66,7 @@ def test_only_a_large_gain_starts_the_reductions(sampling, monkeypatch, estimate
 @pytest.mark.parametrize(("size", "changes"), [(99_999, False), (100_000, True)])
 def test_only_a_search_that_will_be_long_changes(sampling, monkeypatch, size, changes):
     monkeypatch.setattr(thresholds, "WORK_WORTH_PASSES", 100_000)
-    monkeypatch.setattr(auto_reduction, "projected", lambda totals: size)
+    monkeypatch.setattr("splitbrain.checks.pace.projected", lambda totals: size)
     monkeypatch.setattr(auto_reduction, "dead_message_gain", lambda *_: 1_000)
     assert (reduced_after() is not None) == changes
 

@@ -9,7 +9,7 @@ from attrs import evolve, field, frozen
 
 import splitbrain as sb
 from splitbrain import Id, Outcome, Protocol, check, timeout
-from splitbrain.checks.reducing.field_inference import FieldInference
+from splitbrain.checks.reducing import field_inference
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.properties.election import leaders_elected, terms_never_fall
 from splitbrain.search.monitor import Monitor
@@ -71,14 +71,13 @@ def verdict(prop, base=Noisy, **options):
 def guesses(monkeypatch):
     """The guessed fields of each search."""
     made = []
-    guess = FieldInference.guesses
 
-    def recorded(inference, task):
-        found = guess(inference, task)
+    def recorded(*arguments):
+        found = field_inference.guesses(*arguments)
         made.append([*found.values()])
         return found
 
-    monkeypatch.setattr(FieldInference, "guesses", recorded)
+    monkeypatch.setattr("splitbrain.checks.one_search.guesses", recorded)
     return made
 
 
@@ -135,7 +134,7 @@ def test_a_late_read_widens_the_guess(engine, guesses):
     report = checked(prop, Noisy, symmetry=True, engine=engine)
     assert report.verdict == "violated"
     assert guesses == [[("done", "id")], [("done", "id", "noise")]]
-    assert report.tally.earlier_states == 0
+    assert report.tally.states == report.exploration.counts.distinct
 
 
 @pytest.mark.parametrize(("most", "searches"), [(3, 1), (2, 2)])
@@ -197,10 +196,9 @@ def test_a_field_that_is_computed_from_ids_hides_no_asymmetry(engine, state, fie
 
 
 def test_a_second_wrong_guess_gives_whole_views():
-    inference = FieldInference({})
-    inference.correct(WrongGuessError("claim", ("noise",)))
-    inference.correct(WrongGuessError("claim", ("spare",)))
-    assert inference.corrections == {"claim": None}
+    once = field_inference.corrected({}, WrongGuessError("claim", ("noise",)))
+    assert once == {"claim": ("noise",)}
+    assert field_inference.corrected(once, WrongGuessError("claim", ("spare",))) == {"claim": None}
 
 
 @engines

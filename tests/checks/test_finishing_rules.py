@@ -5,9 +5,11 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Outcome, Send
-from splitbrain.checks.execution.tally import Tally
-from splitbrain.checks.reducing import likeness, turns
-from splitbrain.checks.reducing.turns import Turns
+from splitbrain.checks.agenda import first_agenda
+from splitbrain.checks.execution.tally import Meter
+from splitbrain.checks.pace import Pace
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.reducing import likeness
 from splitbrain.search import thresholds
 from splitbrain.search.api import Counts
 from tests.oracle.comparison import eagerly, finishing_disagreement, searched  # noqa: F401
@@ -129,7 +131,7 @@ def test_a_goal_in_the_same_search_prevents_echoes():
 @pytest.fixture
 def attempts(monkeypatch):
     """Each search gives way to an attempt after its first level."""
-    monkeypatch.setattr(Turns, "ends_ordinary", lambda self, symmetry, totals: True)
+    monkeypatch.setattr(Pace, "ends_ordinary", lambda self, symmetry, totals: True)
 
 
 @pytest.mark.ci
@@ -195,7 +197,7 @@ def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch, limit, value):
             return Outcome(evolve(s, y=s.y - 1))
 
     first_only = iter([True])
-    monkeypatch.setattr(Turns, "ends_ordinary", lambda *arguments: next(first_only, False))
+    monkeypatch.setattr(Pace, "ends_ordinary", lambda *arguments: next(first_only, False))
     monkeypatch.setattr(thresholds, limit, value)
     report = sb.check(with_properties(Endless, nothing_fails), reduce=True)
     report.assert_holds()
@@ -204,10 +206,11 @@ def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch, limit, value):
 
 @pytest.mark.parametrize(("gain", "gives_way"), [(2, False), (1_000, True)])
 def test_an_attempt_needs_states_that_differ_only_in_their_messages(monkeypatch, gain, gives_way):
-    monkeypatch.setattr(turns, "message_gain", lambda *arguments: gain)
-    tally = Tally(counts=Counts(state_at=float))
+    monkeypatch.setattr("splitbrain.checks.pace.message_gain", lambda *arguments: gain)
+    job = first_agenda(Plan(None, Copies(), sb.Environment(), ())).next_job()
+    pace = Pace(job, job.next_search(), Meter(counts=Counts(state_at=float)))
     doubling = [thresholds.WORK_BEFORE_ATTEMPT >> level for level in (3, 2, 1, 0)]
-    assert Turns(tally).ends_ordinary(None, doubling) == gives_way
+    assert pace.ends_ordinary(None, doubling) == gives_way
 
 
 # -- a found symmetry ---------------------------------------------------------------------------------

@@ -11,7 +11,7 @@ import splitbrain as sb
 from splitbrain.api import CheckReport
 from splitbrain.checks import verdicts
 from splitbrain.checks.confirmation import confirm
-from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.tally import Meter
 from splitbrain.checks.execution.task import Task
 from splitbrain.checks.gate import gate
 from splitbrain.checks.hunt_runner import hunting
@@ -317,7 +317,7 @@ def test_an_accepted_panic_explains_only_itself_in_a_recovery_phase():
 
 @pytest.fixture
 def coordinator(held):
-    task = Task(held.system, (low,), held.plan.request, Watchdog(None, None), Tally())
+    task = Task(held.system, (low,), held.plan.request, Watchdog(None, None), Meter())
     return hunting._Coordinator(held.plan, task, [low], None, mode=HUNT_IN_MODEL)
 
 
@@ -402,7 +402,7 @@ def test_a_worker_must_finish_the_walk_in_which_the_time_ends(
     monkeypatch.setattr(hunt_team, "SILENT_SECONDS", 0)
     monkeypatch.setattr(hunting._Coordinator, "_walk_until_stopped", start_and_stop)
     watchdog = SimpleNamespace(stop_reason=lambda: TIME, is_aborted=lambda: False)
-    task = Task(held.system, (low,), evolve(held.plan.request, workers=2), watchdog, Tally())
+    task = Task(held.system, (low,), evolve(held.plan.request, workers=2), watchdog, Meter())
     found = hunting.hunt(held.plan, task, [low], None, HUNT_IN_MODEL)
     assert found.exploration.stopped.during == (hunting.HUNG_WORKER if is_hung else "")
 

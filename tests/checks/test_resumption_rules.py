@@ -9,8 +9,8 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain import Outcome, Send
 from splitbrain.checks.check import check
+from splitbrain.checks.pace import Pace
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
@@ -135,7 +135,9 @@ def test_an_attempt_on_a_set_network_resumes(spills, tmp_path):
     plan = plan_of(WakesLate(), stays_small, sharding=sharding)
     whole, resumptions = interrupted_checks(plan, tmp_path, most=6)
     assert whole.reductions == ["dead-messages", "echoes", "set-network"]
-    assert any("attempt" in stage for stage, _ in resumptions)
+    assert any(
+        stage["agenda"]["jobs"][0]["question"]["purpose"] == "attempt" for stage, _ in resumptions
+    )
     for _, resumed in resumptions:
         assert (resumed.verdict, resumed.tally.states) == ("holds", whole.tally.states)
 
@@ -147,7 +149,7 @@ def never_counts(view):
 
 @pytest.mark.ci
 def test_a_resumed_check_keeps_the_results_of_its_earlier_searches(tmp_path, monkeypatch):
-    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: len(totals) > 1)
+    monkeypatch.setattr(Pace, "is_large", lambda self, totals: len(totals) > 1)
     plan = plan_of(Counting(), never_counts, stays_small, reduce=(), until="decided")
     plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
     whole, resumptions = interrupted_checks(plan, tmp_path)
@@ -163,7 +165,7 @@ def test_a_search_that_had_given_way_ends_there_again(tmp_path, monkeypatch):
     plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
     # As at a limit on memory, which the resumed checks do not have.
     gives_way = iter([False, True])
-    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: next(gives_way, False))
+    monkeypatch.setattr(Pace, "is_large", lambda self, totals: next(gives_way, False))
     whole, resumptions = interrupted_checks(plan, tmp_path)
     assert resumptions[-1][1].reductions == whole.reductions != []
 
@@ -183,7 +185,7 @@ def test_a_wrong_guess_of_fields_stays_corrected_after_a_checkpoint(tmp_path):
 
     plan = plan_of(Noisy(), is_uneven, reduce=["symmetry"])
     whole, resumptions = interrupted_checks(plan, tmp_path, most=4)
-    assert resumptions[-1][0]["check"]["field_corrections"]
+    assert resumptions[-1][0]["agenda"]["jobs"][0]["method"]["field_corrections"]
     for _, resumed in resumptions:
         assert (resumed.verdict, resumed.tally.states) == ("violated", whole.tally.states)
 
@@ -223,9 +225,9 @@ def test_a_reduced_pass_is_not_resumed_as_another_search(reduce, tmp_path):
 
 @pytest.mark.ci
 def test_a_damaged_checkpoint_is_not_blamed_on_the_reductions(tmp_path, monkeypatch):
-    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: True)
+    monkeypatch.setattr(Pace, "is_large", lambda self, totals: True)
     sb.check(WakesLate(), checkpoint=tmp_path, max_states=4)
-    assert stage_of(tmp_path)["check"]["automatic"]
+    assert stage_of(tmp_path)["agenda"]["jobs"][0]["method"]["automatic"]
     monkeypatch.setattr("splitbrain.table.search.checkpoint.Checkpoint._replay", lambda *_: [][0])
     with pytest.raises(AssumptionError, match="this checkpoint is damaged"):
         stored(tmp_path)
@@ -329,17 +331,17 @@ def test_the_levels_of_a_pass_with_echoes_are_not_steps():
 
 KILLED = """
 import os, signal, sys
-from splitbrain.checks.reducing import auto_reduction, turns
+from splitbrain.checks.pace import Pace
 from splitbrain.cli.main import run
 from splitbrain.table.search.checkpoint_files import Chain
 
-auto_reduction.SizeTest.is_large = lambda self, totals: len(totals) > 1
-turns.Turns.ends_ordinary = lambda self, symmetry, totals: len(totals) > 1
+Pace.is_large = lambda self, totals: len(totals) > 1
+Pace.ends_ordinary = lambda self, symmetry, totals: len(totals) > 1
 seen = int(sys.argv[1])
 
 def append(chain, meta, arrays, append=Chain.append):
     append(chain, meta, arrays)
-    if meta["stage"]["check"]["pass_number"] > seen and meta["totals"]:
+    if meta["stage"]["agenda"]["tally"]["pass_number"] > seen and meta["totals"]:
         os.kill(os.getpid(), signal.SIGKILL)
 
 Chain.append = append

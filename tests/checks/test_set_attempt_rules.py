@@ -1,11 +1,13 @@
 """Which results of a set network count on the model's own network, on reports built by hand."""
 
+from types import SimpleNamespace
+
 import pytest
 from attrs import evolve
 
 from splitbrain import invariant, reachable
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.reducing.set_attempt import SetAttempt
+from splitbrain.checks.provisional import set_attempt
 from splitbrain.checks.report import Report, Result, SearchSummary
 from splitbrain.search.api import Counts, Exploration
 from splitbrain.search.failure import NO_FAILURE, find_failure
@@ -55,7 +57,8 @@ def always(views):
 
 
 def attempt_for(*properties, **options):
-    return SetAttempt(Plan(None, MODEL, BAG, properties).searched(**options))
+    own = Plan(None, MODEL, BAG, properties).searched(**options)
+    return SimpleNamespace(own=own, plan=set_attempt.attempt_plan(own))
 
 
 def run_to(system, deliveries):
@@ -83,7 +86,11 @@ def no_search(plan):
 
 
 def conclude(attempt, *results, search=no_search, **fields):
-    return attempt.conclude(report_of(attempt.plan, results, **fields), search)
+    own = attempt.own
+    report = set_attempt.on_own_network(own, report_of(attempt.plan, results, **fields))
+    if goals := set_attempt.untested_preconditions(own, report):
+        report = set_attempt.with_preconditions(report, search(evolve(own, properties=goals)))
+    return set_attempt.kept_results(own, report)
 
 
 def verdicts(report):
@@ -124,7 +131,7 @@ def test_only_a_witness_is_shortened(monkeypatch):
         shortened.append(prop)
         return run
 
-    monkeypatch.setattr("splitbrain.checks.reducing.set_attempt.shorten", shorten)
+    monkeypatch.setattr("splitbrain.checks.provisional.set_attempt.shorten", shorten)
     attempt = attempt_for(once, never)
     witness = result_after(attempt, once, HOLDS, 1)
     report = conclude(attempt, witness, result_after(attempt, never, VIOLATED, 1))

@@ -11,7 +11,7 @@ from attrs import evolve
 
 from splitbrain import Outcome, check, invariant
 from splitbrain.checks.confirmation import confirm
-from splitbrain.checks.reducing.auto_reduction import SizeTest
+from splitbrain.checks.pace import Pace
 from splitbrain.checks.watch import calls
 from splitbrain.checks.watch.orders import Order
 from splitbrain.errors import ModelError
@@ -278,8 +278,8 @@ def test_every_call_is_repeated_in_an_order_and_its_reverse(picking, monkeypatch
 
 @pytest.mark.ci
 def test_an_outgrown_search_repeats_its_sample(picking, monkeypatch):
-    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 1)
-    monkeypatch.setattr("splitbrain.checks.sequence.SearchSequence._begin_reducing", None)
+    monkeypatch.setattr(Pace, "is_large", lambda self, totals: totals[-1] > 1)
+    monkeypatch.setattr("splitbrain.checks.revision._reduced", None)
     with pytest.raises(ModelError, match=DEPENDS):
         picking("first({1, 2})")
 

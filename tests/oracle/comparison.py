@@ -6,8 +6,8 @@ from typing import NamedTuple
 import pytest
 
 from splitbrain.checks.check import check
+from splitbrain.checks.pace import Pace
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.reducing.turns import Turns
 from splitbrain.checks.report import Report
 from splitbrain.loading.registry import Model
 from splitbrain.search import thresholds
@@ -58,13 +58,13 @@ def searched(case, reduce=frozenset(), engine="auto"):
 @pytest.fixture
 def eagerly(monkeypatch):
     """Make every attempt, test every level, and take any group for symmetric until it is verified."""
-    monkeypatch.setattr(Turns, "ends_ordinary", lambda self, symmetry, totals: True)
+    monkeypatch.setattr(Pace, "ends_ordinary", lambda self, symmetry, totals: True)
     monkeypatch.setattr(thresholds, "MIN_PASS_STATES", 0)
     monkeypatch.setattr("splitbrain.checks.reducing.likeness._are_alike", lambda *arguments: True)
     # The properties would record the states of these walks.
     monkeypatch.setattr("splitbrain.checks.reducing.likeness._WALK_COUNT", 0)
     # Each attempt collects all garbage of the process, which otherwise only a large search does.
-    monkeypatch.setattr("splitbrain.checks.sequence.gc", SimpleNamespace(collect=lambda: None))
+    monkeypatch.setattr("splitbrain.checks.run.gc", SimpleNamespace(collect=lambda: None))
 
 
 def finishing_disagreement(case, expected, applied):

@@ -96,7 +96,10 @@ CONDITIONS = {
     ),
 }
 
-ATTEMPT, MONOTONE = "checks.reducing.set_attempt", "Reductions(environment, observed).hides_delays"
+ATTEMPT, MONOTONE = (
+    "checks.provisional.set_attempt",
+    "Reductions(environment, observed).hides_delays",
+)
 
 #: Those of echoes, of an attempt on a set network, and of a found symmetry.
 FINISHING_CONDITIONS = {
@@ -131,7 +134,10 @@ FINISHING_CONDITIONS = {
         ATTEMPT, "result.run is None or ", "True or ", finishing_witnesses.goal_by_a_duplicate
     ),
     "a precondition is reached": Condition(
-        ATTEMPT, " if prop.about)", " if False)", finishing_witnesses.precondition_by_a_duplicate
+        ATTEMPT,
+        "for goal in goals if not goal.run",
+        "for goal in ()",
+        finishing_witnesses.precondition_by_a_duplicate,
     ),
     "a found symmetry is verified": Condition(
         "checks.confirmation.confirm",

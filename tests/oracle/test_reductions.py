@@ -10,9 +10,9 @@ from attrs import asdict
 
 from splitbrain import Protocol, assumes
 from splitbrain.checks.check import check
-from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.tally import Meter
+from splitbrain.checks.pace import Pace
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.loading.registry import Model
 from splitbrain.search import thresholds
 from splitbrain.search.api import Limits
@@ -136,7 +136,7 @@ def verdicts_of(plan):
 @pytest.mark.release
 @pytest.mark.parametrize("models", iterations(3, release=8, soak=300))
 def test_a_change_to_reductions_keeps_the_verdicts(monkeypatch, models):
-    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] >= 8)
+    monkeypatch.setattr(Pace, "is_large", lambda self, totals: totals[-1] >= 8)
     for case, _ in islice(small(0), models):
         environment = change_environment(None, case.scope)
         model = Model("random", type(case.model))
@@ -317,7 +317,7 @@ def test_a_reduced_search_resumes_from_any_checkpoint(kind, spills, models, tmp_
 @pytest.mark.parametrize("network", ["bag", "fifo"])
 def test_no_pass_covers_the_length_of_a_counterexample(network, models, monkeypatch):
     claims = []
-    monkeypatch.setattr(Tally, "cover", lambda _, names, steps, **__: claims.append((names, steps)))
+    monkeypatch.setattr(Meter, "cover", lambda _, names, steps, **__: claims.append((names, steps)))
     for case, expected in islice(small(models, on(network)), models):
         runs = [r for r in expected.report.results if r.run and r.verdict == "violated"]
         shortest = {result.property.name: len(result.run) - 1 for result in runs}

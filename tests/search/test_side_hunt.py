@@ -10,9 +10,9 @@ import splitbrain
 from benchmarks.recall.rows import plan_of
 from splitbrain.checks.check import check
 from splitbrain.checks.hunt_runner import side_workers
+from splitbrain.checks.pace import Pace
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.planner import named_reductions
-from splitbrain.checks.reducing.auto_reduction import SizeTest
 from splitbrain.checks.report import Report
 from splitbrain.loading import job_process
 from splitbrain.loading.registry import find
@@ -124,7 +124,7 @@ def test_the_check_takes_the_walks_of_a_failed_process(early, delegating, monkey
 @pytest.mark.release
 def test_the_searches_of_a_check_take_each_walk_once(early, own_walks, monkeypatch):
     monkeypatch.setattr(thresholds, "WORK_PER_STEP", 10)
-    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 100)
+    monkeypatch.setattr(Pace, "is_large", lambda self, totals: totals[-1] > 100)
     report = splitbrain.check(Paxos(ballots=1), reduce="auto").report
     assert report.reduced_after
     assert len(own_walks) > 1

@@ -15,7 +15,6 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain import Id, Outcome, Protocol, Simulation, check, timeout, to, upon
 from splitbrain.checks.long_search import with_storage
-from splitbrain.checks.reducing.field_inference import FieldInference
 from splitbrain.properties.election import terms_never_fall
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.checkpoints.policy import REVISION
@@ -231,7 +230,7 @@ def assert_same_verdicts(kind, seeds):
         options = random.choice(searches)
         declared = generated(kind, f"{kind}{seed}", random.choice(FIELDS))
         plain = generated(kind, f"{kind}{seed}", None)
-        with patch.object(FieldInference, "guesses", return_value={}):
+        with patch("splitbrain.checks.one_search.guesses", return_value={}):
             expected = outcome(plain, view, **options)
         # A reduced search need not find a shortest run.
         compared = 1 if "reduce" in options else 2

@@ -7,7 +7,6 @@ from unittest import mock
 from attrs import evolve
 
 from splitbrain.checks.check import check
-from splitbrain.checks.position import stored_descriptions
 from splitbrain.search.checkpoints.model_code import ModelCode
 from splitbrain.search.checkpoints.policy import CheckpointPolicy
 from splitbrain.search.checkpoints.stage import Stage
@@ -42,7 +41,7 @@ def interrupted_checks(plan, folder, most=None):
     resumptions = []
     for copy in copies[:: len(copies) // most + 1 if most else 1]:
         stage = Stage()
-        stage.resume(stored_descriptions(read_last(copy).meta))
+        stage.resume(stage_of(copy))
         resuming = evolve(policy, directory=copy, every=1e9, resume=True, stage=stage)
         stored = stage_of(copy)
         with mock.patch("os.fsync"):

@@ -221,7 +221,7 @@ def test_another_version_is_refused(capsys: pytest.CaptureFixture[str], tmp_path
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     file = tmp_path / "checkpoint.0"
     content = file.read_bytes()
-    rewritten(tmp_path, lambda meta, _: meta.update(format="splitbrain checkpoint 3"))
+    rewritten(tmp_path, lambda meta, _: meta.update(format="splitbrain checkpoint 4"))
     for option in ("--resume", "--checkpoint"):
         assert "upgrade splitbrain" in error(capsys, option, tmp_path)
     file.write_bytes(content)

@@ -42,12 +42,12 @@ def test_the_results_of_properties_are_forgotten(memo, kind, value):
 def test_a_pass_begins_with_new_tables_if_the_old_ones_overflow(monkeypatch):
     overflows = []
 
-    def search_tables(task, file, search=engines._search_tables):
+    def search_tables(task, poll, search=engines._tables):
         if task.earlier_tables:
             overflows.append(task)
             raise TableLimitError("too many")
-        return search(task, file)
+        return search(task, poll)
 
-    monkeypatch.setattr(engines, "_search_tables", search_tables)
+    monkeypatch.setattr(engines, "_tables", search_tables)
     assert reduced_check(engine="table").verdict == "violated"
     assert overflows

@@ -11,7 +11,7 @@ from time import monotonic, process_time
 
 from splitbrain.checks.execution.task import Task
 from splitbrain.errors import KernelError
-from splitbrain.search.api import COMPILING, Counts
+from splitbrain.search.api import COMPILING, Counts, Progress
 from splitbrain.search.request import SearchRequest
 from splitbrain.table.native import cache
 from splitbrain.table.native.kernel import reload_kernels
@@ -51,8 +51,7 @@ def compile_missing(task: Task, draft: bool) -> bool:
     if cache.compiled(task.code, draft):
         return True
     print("compiling the search kernels (only once) ...", file=sys.stderr, flush=True)
-    if task.progress is not None:
-        task.progress(Counts(phase=COMPILING))
+    task.meter.show(Counts(phase=COMPILING))
     with cache.Compilation(task.code, draft) as compilation:
         if not wait_for(compilation, task):
             return False
@@ -68,13 +67,15 @@ def wait_for(compilation: cache.Compilation, task: Task) -> bool:
     return True
 
 
-def search_and_optimise[T](task: Task, search: Callable[[Task], T]) -> tuple[T, float]:
+def search_and_optimise[T](
+    task: Task, search: Callable[[Task, Progress | None], T]
+) -> tuple[T, float]:
     """Run a search on the table engine, and replace its drafts once that pays.
 
     Returns its result, and the seconds for which it has waited for the compiler.
     """
     if cache.compiled(task.code):
-        return search(task), 0.0
+        return search(task, None), 0.0
     begun = process_time()
     limit = task.request.limits.seconds
     waited = 0.0
@@ -83,7 +84,7 @@ def search_and_optimise[T](task: Task, search: Callable[[Task], T]) -> tuple[T, 
     # Neither does one with a limit on its work, which is mostly spent on calls to the model.
     is_pending &= task.request.limits.work is None
 
-    def progress(counts: Counts) -> None:
+    def poll(counts: Counts) -> None:
         nonlocal is_pending, waited
         if is_pending and process_time() - begun >= patience:
             is_pending = False
@@ -92,10 +93,8 @@ def search_and_optimise[T](task: Task, search: Callable[[Task], T]) -> tuple[T, 
             with suppress(KernelError):
                 compile_missing(task, draft=False)
             waited = monotonic() - now
-        if task.progress is not None:
-            task.progress(counts)
 
     try:
-        return search(task._replace(progress=progress)), waited
+        return search(task, poll), waited
     finally:
         cache.add_seconds_on_drafts(process_time() - begun)

@@ -14,11 +14,9 @@ import attrs
 from splitbrain.checks.execution import fallback
 from splitbrain.checks.execution.task import Task
 from splitbrain.errors import KernelError
-from splitbrain.search.api import Counts, Enough, Exploration
+from splitbrain.search.api import Counts, Exploration, Progress
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import Engine
-from splitbrain.search.side_hunt.schedule import SideHunt
-from splitbrain.semantics.stop_reason import StopReason
 
 if TYPE_CHECKING:
     from splitbrain.search.reference import ReferenceSearch
@@ -81,7 +79,7 @@ def search(task: Task) -> SearchResult:
     if after.halted and after.counts.distinct < before.counts.distinct:
         # The second engine was stopped before it caught up with the first.
         stopped = attrs.evolve(before, stopped=after.stopped, seconds=after.seconds)
-        task.tally.counts = before.counts
+        task.meter.counts = before.counts
         return first._replace(exploration=stopped, compiling=found.compiling)
     return found
 
@@ -126,39 +124,13 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
     return found._replace(exploration=exploration, compiling=compiling)
 
 
-def after_level(task: Task, side_hunt: SideHunt | None, state_cost: int = 1) -> Enough:
-    """The test of whether one breadth-first search ends after a level."""
-    work_test = task.work_test(state_cost)
-
-    def find_end(distinct: int) -> StopReason | None:
-        totals = task.tally.counts.totals
-        totals.append(distinct)
-        spent = work_test(distinct) if work_test else None
-        if side_hunt and (stopped := side_hunt.find_end(distinct)):
-            return stopped
-        for test in task.reduction_tests:
-            test(distinct)
-        if not spent and task.is_large and task.is_large([state_cost * n for n in totals]):
-            return None if side_hunt and side_hunt.needs_more_levels() else StopReason("large")
-        # A finding of the hunt will soon end the search.
-        is_ending = spent or (side_hunt and side_hunt.has_enough)
-        if not is_ending and task.is_refuted and task.is_refuted(totals):
-            return StopReason("refuted")
-        if side_hunt and (stopped := side_hunt.search_by_episodes()):
-            return stopped
-        return spent
-
-    return find_end
-
-
-def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
+def _reference(task: Task, poll: Progress | None = None, *, goes_on: bool = False) -> SearchResult:
     # Imported late: a search that starts on the table engine needs neither.
     from splitbrain.search.exhaustive import Explorer
     from splitbrain.search.walks import Walker
 
     monitor = task.monitor()
-    side_hunt = task.side_hunt(monitor)
-    exhaustive = partial(Explorer, enough=after_level(task, side_hunt), goes_on=goes_on)
+    exhaustive = partial(Explorer, enough=task.pace.begin(task, monitor), goes_on=goes_on)
     explorer = (Walker if task.request.takes_walks else exhaustive)(
         task.system,
         monitor,
@@ -166,10 +138,10 @@ def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
         key=task.symmetry.key if task.symmetry else None,
         label=lambda action: task.system.event_names.key(action.kind, action.name),
         views=task.system.views,
-        progress=task.progress_of(monitor),
+        progress=task.progress_of(monitor, poll),
         watchdog=task.watchdog,
     )
-    return SearchResult(_explored(task, explorer, side_hunt), monitor, "reference")
+    return SearchResult(_explored(task, explorer), monitor, "reference")
 
 
 class _CompiledError(Exception):
@@ -187,8 +159,6 @@ def _meanwhile(task: Task, draft: bool) -> SearchResult | None:
 
         def look(counts: Counts) -> None:
             nonlocal compilation
-            if task.progress is not None:
-                task.progress(counts)
             if fallback.is_active:
                 return
             try:
@@ -204,36 +174,32 @@ def _meanwhile(task: Task, draft: bool) -> SearchResult | None:
                 fallback.activate(error)
 
         with suppress(_CompiledError):
-            return _reference(task._replace(progress=look))
+            return _reference(task, look)
     return None
 
 
-def _tables(task: Task) -> SearchResult:
+def _tables(task: Task, poll: Progress | None) -> SearchResult:
     from splitbrain.table.explorer import TableExplorer
 
     monitor = task.monitor()
     workers = task.request.workers if task.request.has_levels else 1
-    side_hunt = task.side_hunt(monitor)
     explorer = TableExplorer(
         task.system,
         monitor,
         attrs.evolve(task.request, workers=workers),
         symmetry=task.symmetry,
-        progress=task.progress_of(monitor),
+        progress=task.progress_of(monitor, poll),
         watchdog=task.watchdog,
-        enough=after_level(task, side_hunt),
+        enough=task.pace.begin(task, monitor),
         earlier_tables=task.earlier_tables,
     )
-    exploration = _explored(task, explorer, side_hunt)
+    exploration = _explored(task, explorer)
     tables = explorer.tables if task.needs_passes else None
     return SearchResult(exploration, monitor, "table", workers, tables=tables)
 
 
-def _explored(
-    task: Task, explorer: ReferenceSearch | TableExplorer, side_hunt: SideHunt | None
-) -> Exploration:
+def _explored(task: Task, explorer: ReferenceSearch | TableExplorer) -> Exploration:
     """Run the search, and add the findings of its side hunt."""
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
-    task.tally.counts = explorer.counts
-    exploration = explorer.explore()
-    return side_hunt.complete(exploration) if side_hunt else exploration
+    task.meter.counts = explorer.counts
+    return task.pace.complete(explorer.explore())

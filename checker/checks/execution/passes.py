@@ -8,9 +8,8 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.checks.execution.engines import SearchResult, after_level, search
+from splitbrain.checks.execution.engines import SearchResult, search
 from splitbrain.checks.execution.pass_schedule import PassSchedule
-from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.execution.task import Task
 from splitbrain.errors import ModelError, NotApplicableError, SplitbrainError
 from splitbrain.search import thresholds
@@ -55,15 +54,12 @@ def search_in_passes(task: Task) -> SearchResult:
     stored = stage.stored.get(_PASS, {})
     schedule = PassSchedule(**stored.get("schedule", {}))
     dead = _begin_removal(task, stored.get("look_ahead", {})) if DEAD_MESSAGES in reduce else None
-    if ECHOES in reduce:
-        test: Callable[[int], None] = partial(_require_finite_echoes, task.tally)
-        task = task._replace(reduction_tests=(*task.reduction_tests, test))
     explorer = None
     kept: dict[str, _Decision] = {}
     seconds = compiling = 0.0
     while schedule.number <= thresholds.MAX_PASSES:
         if dead and _tests_each_level(task):
-            task = task._replace(is_refuted=partial(schedule.is_refuted, dead))
+            task = task._replace(schedule=schedule)
         with stage.describing(_PASS, partial(_describe, schedule, dead)):
             found, explorer = _one_pass(task, explorer)
         # A state that takes its echoes takes no other step, so a run may need more levels than steps.
@@ -86,8 +82,7 @@ def search_in_passes(task: Task) -> SearchResult:
             return _with_decisions(result, kept)
         schedule = PassSchedule(schedule.number + 1, exploration.counts.distinct)
         stage.move_on()
-        task.tally.next_reason = "the last pass left out a message that matters"
-        task.tally.begin_pass()
+        task.meter.begin_pass("the last pass left out a message that matters")
     name = DEAD_MESSAGES if DEAD_MESSAGES in reduce else DEFERRED_REPLIES
     raise NotApplicableError(name, f"{thresholds.MAX_PASSES} passes did not confirm it")
 
@@ -123,13 +118,6 @@ def _is_about_runs(prop: Property) -> bool:
     return prop.kind in ("invariant", "step")
 
 
-def _require_finite_echoes(tally: Tally, states: int) -> None:
-    """Raise NotApplicableError if echoes seem to have no end. They would starve all other steps."""
-    state_at = tally.counts.state_at
-    if state_at and len(state_at((states - 0.5) / states).flight) > thresholds.MAX_ECHOED_MESSAGES:
-        raise NotApplicableError(ECHOES, "they keep sending new messages")
-
-
 def _one_pass(
     task: Task, explorer: DeferringExplorer | None
 ) -> tuple[SearchResult, DeferringExplorer | None]:
@@ -141,13 +129,10 @@ def _one_pass(
         explorer = _deferring_explorer(task)
     monitor = explorer.monitor
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
-    side_hunt = task.side_hunt(monitor, thresholds.DEFERRED_STATE_COST)
-    task.tally.counts = explorer.counts
-    enough = after_level(task, side_hunt, thresholds.DEFERRED_STATE_COST)
+    task.meter.counts = explorer.counts
+    enough = task.pace.begin(task, monitor, thresholds.DEFERRED_STATE_COST)
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
-    return SearchResult(
-        side_hunt.complete(exploration) if side_hunt else exploration, monitor, "reference"
-    ), explorer
+    return SearchResult(task.pace.complete(exploration), monitor, "reference"), explorer
 
 
 def _deferring_explorer(task: Task) -> DeferringExplorer:
@@ -173,14 +158,13 @@ def _concluded(
     """
     exploration = found.exploration
     dead = task.system.dead_messages
-    if task.progress is not None:
-        task.progress(attrs.evolve(exploration.counts, phase="confirming the reductions"))
+    task.meter.show(attrs.evolve(exploration.counts, phase="confirming the reductions"))
     routes = _routes(task, found, explorer)
     # After a limit, another pass would get no further.
     is_limited = exploration.stopped and exploration.stopped.kind in ("states", "large", "paused")
     last = exploration.halted or is_limited or exploration.walked or exploration.failure
     is_unconfirmed = exploration.halted or exploration.stopped == StopReason("large")
-    refuted = is_unconfirmed or any([dead and dead.refine(), explorer and explorer.refine()])
+    refuted = is_unconfirmed or _learn(task, explorer)
     if refuted and not last:
         if found.monitor.violated:
             kept |= _real_decisions(task, found, routes)
@@ -197,6 +181,14 @@ def _concluded(
         return found._replace(exploration=_unconfirmed(task, found, routes))
     lifted = _lifted(task, found, routes, had_dead_messages=bool(dead))
     return found._replace(exploration=lifted)
+
+
+def _learn(task: Task, explorer: DeferringExplorer | None) -> bool:
+    """Correct the assumptions of a pass for the next one. Returns whether some were wrong."""
+    dead = task.system.dead_messages
+    has_wrong_removals = bool(dead and dead.refine())
+    has_wrong_deferrals = bool(explorer and explorer.refine())
+    return has_wrong_removals or has_wrong_deferrals
 
 
 def _lifted_failure(task: Task, monitor: Monitor, failure: Failure) -> Failure:

@@ -78,9 +78,9 @@ def hunt(
         stopped = attrs.evolve(stopped, during=stopped.during or HUNG_WORKER)
     if stopped and stopped.kind in ("time", "walks") and not stopped.during:
         stopped = run_until_stopped(coordinator.watch_calls) or stopped
-    task.tally.current_work = coordinator.statistics.work
+    task.meter.work = coordinator.statistics.work
     watch.changed |= coordinator.team.changed_fields
-    watch.record(task.tally)
+    watch.record(task.meter)
 
     own_names = {prop.name for prop in plan.protocol.properties}
     properties, findings = coordinator.findings.for_report(tuple(task.properties), own_names)
@@ -220,8 +220,7 @@ class _Coordinator:
                 return StopReason("walks", first_unfinished)
             if 0 < watchdog.seconds_left() <= self.findings.reserved_seconds:
                 self.findings.finish_shortening()
-            if self._task.progress:
-                self._task.progress(self.counts())
+            self._task.meter.show(self.counts())
         return stopped
 
     def _has_spent_work(self, unfinished_work: int = 0) -> bool:
@@ -232,8 +231,7 @@ class _Coordinator:
         return self.statistics.work + unfinished_work >= limit
 
     def _must_stop_restarts(self, work: int) -> bool:
-        if self._task.progress:
-            self._task.progress(self.counts())
+        self._task.meter.show(self.counts())
         return bool(self._task.watchdog.stop_reason()) or self._has_spent_work(work)
 
     def _allow_further_walks(self) -> bool:

@@ -107,9 +107,7 @@ def _second_plan(plan: Plan, report: Report, forms: tuple[Property, ...]) -> Pla
     if report.exploration.complete:
         # The user has chosen these for the states that the report counts, which were finite.
         limits = attrs.evolve(limits, states=None, depth=None)
-    # The checkpoint belongs to the first search.
-    options = {"until": "decided", "checkpoints": None, "limits": limits}
-    return attrs.evolve(plan, properties=forms).searched(**options)
+    return attrs.evolve(plan, properties=forms).searched(until="decided", limits=limits)
 
 
 def confirmed(report: Report, again: Report) -> Report:
@@ -118,6 +116,8 @@ def confirmed(report: Report, again: Report) -> Report:
     if again.exploration.interrupted:
         report = attrs.evolve(report, exploration=attrs.evolve(report.exploration, stopped=stopped))
     is_decided = stopped is None or stopped.kind == "decided"
+    if not is_decided:
+        report = attrs.evolve(report, test_stopped=stopped)
     reason = f"it may depend on a crashed node, and the search for that ended ({stopped})"
     if is_decided:
         views = sample_views(report.system.model_cache)

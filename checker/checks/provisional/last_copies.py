@@ -60,7 +60,7 @@ def with_last_copies(plan: Plan, report: Report, again: Report) -> Report:
         return report
     fading = attrs.evolve(again.plan, request=plan.request)
     both = merged(fading, [report, again], report.dropped, {})
-    return attrs.evolve(both, tally=report.tally, seconds=report.seconds)
+    return attrs.evolve(both, tally=report.tally)
 
 
 def _fading(plan: Plan) -> Plan | None:
@@ -68,8 +68,7 @@ def _fading(plan: Plan) -> Plan | None:
     if not repeats_forever(plan.environment, plan.subject.handlers()):
         return None
     environment = change_environment(plan.environment, {"crash_mode": "fading"})
-    # The checkpoint belongs to the first search.
-    return attrs.evolve(plan, environment=environment).searched(checkpoints=None)
+    return attrs.evolve(plan, environment=environment)
 
 
 def can_examine_copies(plan: Plan, task: Task) -> bool:

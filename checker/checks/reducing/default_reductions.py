@@ -1,6 +1,6 @@
 """The default of a single check, from the command line or from Python: reduce once it proves large.
 
-`auto_reduction.py` decides when that is. Catalogue rows, failure tables and sweeps choose their own
+`checks/pace.py` decides when that is. Catalogue rows, failure tables and sweeps choose their own
 reductions.
 """
 

@@ -17,41 +17,37 @@ from splitbrain.semantics.calls.view_reads import can_be_recorded
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import Fields
 
+#: By the name of a function, because each search has its own bounds: the fields that a first guess has
+#: lacked, or None if it is to get no further guess. None if no function gets one.
+Corrections = Mapping[str, Fields] | None
 
-class FieldInference:
-    """The guesses of one check. They are kept by name, because each search has its own bounds."""
 
-    def __init__(self, corrections: Mapping[str, Fields] | None) -> None:
-        """corrections: those before a checkpoint; None if its search has made no guesses."""
-        #: The fields that a first guess lacked; None if there is to be no further guess.
-        self.corrections = None if corrections is None else dict(corrections)
+def guesses(task: Task, corrections: Corrections) -> dict[Declaration, tuple[str, ...]]:
+    """The fields to assume in a search."""
+    candidates = [each for each in _candidates(task) if each.fields is None]
+    if not candidates or corrections is None:
+        return {}
+    classes = _view_classes(task.system)
+    stored = {name for cls in classes for name in attrs.fields_dict(cls)}
+    guessed = {}
+    for declaration in candidates:
+        missed = corrections.get(declaration.name, ())
+        if missed is None:
+            continue
+        references = task.system.merged_views.references(declaration, classes)
+        # An f-string usually explains a violation, so it does not run while the property holds.
+        named = references.names if missed else references.names_outside_text
+        fields = {"id", *missed, *(named & stored)}
+        # Otherwise no two views would be merged.
+        if stored - fields:
+            guessed[declaration] = tuple(sorted(fields))
+    return guessed
 
-    def guesses(self, task: Task) -> dict[Declaration, tuple[str, ...]]:
-        """The fields to assume in a search."""
-        candidates = [each for each in _candidates(task) if each.fields is None]
-        if not candidates or self.corrections is None:
-            return {}
-        classes = _view_classes(task.system)
-        stored = {name for cls in classes for name in attrs.fields_dict(cls)}
-        guesses = {}
-        for declaration in candidates:
-            missed = self.corrections.get(declaration.name, ())
-            if missed is None:
-                continue
-            references = task.system.merged_views.references(declaration, classes)
-            # An f-string usually explains a violation, so it does not run while the property holds.
-            named = references.names if missed else references.names_outside_text
-            fields = {"id", *missed, *(named & stored)}
-            # Otherwise no two views would be merged.
-            if stored - fields:
-                guesses[declaration] = tuple(sorted(fields))
-        return guesses
 
-    def correct(self, error: WrongGuessError) -> None:
-        """Learn from a search that must begin again."""
-        assert self.corrections is not None
-        is_repeated = error.name in self.corrections
-        self.corrections[error.name] = None if is_repeated else error.missed
+def corrected(corrections: Corrections, error: WrongGuessError) -> Corrections:
+    """Learn from a search that must begin again."""
+    assert corrections is not None
+    return {**corrections, error.name: None if error.name in corrections else error.missed}
 
 
 def review_guess(task: Task, declaration: Declaration, calls: int, gain: float) -> None:
@@ -59,7 +55,7 @@ def review_guess(task: Task, declaration: Declaration, calls: int, gain: float) 
     if task.request.stage and task.request.stage.is_unread:
         # The stored search has passed its reviews, and its states are not counted yet.
         return
-    search_cost = task.tally.counts.distinct / thresholds.CALL_COST + len(
+    search_cost = task.meter.counts.distinct / thresholds.CALL_COST + len(
         task.system.model_cache.value
     )
     if gain < thresholds.MIN_GAIN_OF_GUESS and calls > search_cost:

@@ -10,12 +10,12 @@ from itertools import islice
 
 import attrs
 
+from splitbrain.checks.agenda import Groups
 from splitbrain.checks.cheap_walks import STYLE_COUNT, monitored_walks
-from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.reducing.gain import StateAt
 from splitbrain.errors import ModelError, NotApplicableError
 from splitbrain.host.undo import restoring
-from splitbrain.search import thresholds
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.symmetry import Symmetry, count_renamings
 from splitbrain.search.request import SYMMETRY
@@ -25,8 +25,6 @@ from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import Id
-
-Groups = tuple[tuple[Id, ...], ...]
 
 _WALK_COUNT = 2 * STYLE_COUNT
 #: Six processes have this many. In the worst case, a state and a call each cost all renamings.
@@ -100,35 +98,23 @@ def _are_alike(system: System, monitor: Monitor, groups: Groups) -> bool:
     return symmetry.groups == groups
 
 
-class GroupTest:
-    """Tests found groups while a search grows, because a model may be symmetric only at first."""
-
-    def __init__(self, plan: Plan, tally: Tally) -> None:
-        self._plan = plan
-        self._tally = tally
-        self._due_states = thresholds.STATES_BEFORE_GROUP_TEST
-
-    def __call__(self, states: int) -> None:
-        """Call this after each level. Raises NotApplicableError if the groups are wrong."""
-        state_at = self._tally.counts.state_at
-        if states < self._due_states or state_at is None:
-            return
-        self._due_states = thresholds.GROUP_TEST_GROWTH * states
-        system = self._plan.system()
-        monitor = Monitor(system, self._plan.properties, system.folds)
-        value = system.model_cache.value
-        try:
-            for number in range(SAMPLED_STATES, 2 * SAMPLED_STATES):
-                stored = state_at(number / (2 * SAMPLED_STATES))
-                state = attrs.evolve(
-                    stored,
-                    locals=tuple(map(value, stored.locals)),
-                    flight=tuple(map(value, stored.flight)),
-                )
-                monitor.on_state(state)
-                system.successors(state, ())
-        except ModelError:
-            # The search has not expanded that state yet, and will report the error.
-            return
-        if not _are_alike(system, monitor, self._plan.found_groups):
-            raise NotApplicableError(SYMMETRY, "the model does not treat those processes alike")
+def require_alike(plan: Plan, state_at: StateAt) -> None:
+    """Raise NotApplicableError if some stored states of a search refute its found groups."""
+    system = plan.system()
+    monitor = Monitor(system, plan.properties, system.folds)
+    value = system.model_cache.value
+    try:
+        for number in range(SAMPLED_STATES, 2 * SAMPLED_STATES):
+            stored = state_at(number / (2 * SAMPLED_STATES))
+            state = attrs.evolve(
+                stored,
+                locals=tuple(map(value, stored.locals)),
+                flight=tuple(map(value, stored.flight)),
+            )
+            monitor.on_state(state)
+            system.successors(state, ())
+    except ModelError:
+        # The search has not expanded that state yet, and will report the error.
+        return
+    if not _are_alike(system, monitor, plan.found_groups):
+        raise NotApplicableError(SYMMETRY, "the model does not treat those processes alike")

@@ -16,6 +16,14 @@ from splitbrain.search.request import DEAD_MESSAGES, EPOCH_SHIFT
 from splitbrain.spec.properties import Fold, Property
 
 
+class WrongShortcutError(Exception):
+    """The shortcuts of these properties may have ended a search, which must be repeated."""
+
+    def __init__(self, names: Set[str]) -> None:
+        super().__init__(", ".join(sorted(names)))
+        self.names = frozenset(names)
+
+
 class Shortcuts:
     """The shortcuts of one search.
 
@@ -24,15 +32,15 @@ class Shortcuts:
         replaced: The names of the properties that have a shortcut.
     """
 
-    def __init__(self, planned: PlannedSearch, failed: Set[Property]) -> None:
+    def __init__(self, planned: PlannedSearch, failed: Set[str]) -> None:
         """
         Args:
-            failed: The properties that get no shortcut.
+            failed: The names of the properties that get no shortcut.
         """
         stronger = {
             prop: attrs.evolve(prop.implied_by, name=prop.name)
             for prop in planned.properties
-            if prop.implied_by and prop not in failed and _saves_history(planned, prop)
+            if prop.implied_by and prop.name not in failed and _saves_history(planned, prop)
             if _is_declared_with(prop, prop.implied_by)
         }
         #: The property that was asked for, by the one that a shortcut checks.
@@ -41,19 +49,23 @@ class Shortcuts:
         checked = [stronger.get(prop, prop) for prop in planned.properties]
         self.search = planned._replace(properties=tuple(checked))
 
-    def refuted(self, report: Report) -> set[Property]:
-        """The properties whose shortcut may have ended the search, which must then be repeated."""
+    def _refuted(self, report: Report) -> frozenset[str]:
         if report.exploration.halted:
-            return set()
+            return frozenset()
         if report.exploration.failure:
-            return {*self._asked.values()}
+            return self.replaced
         violated = {each.property for each in report.results if each.verdict is Verdict.VIOLATED}
-        return {asked for checked, asked in self._asked.items() if checked in violated}
+        return frozenset(checked.name for checked in self._asked if checked in violated)
 
-    def conclude(self, report: Report) -> tuple[Report, set[Property]]:
-        """The report on the properties as they were asked for, and those that it leaves open."""
+    def conclude(self, report: Report) -> tuple[Report, frozenset[str]]:
+        """The report on the properties as they were asked for, and the names that it leaves open.
+
+        Raises WrongShortcutError.
+        """
         if not self._asked:
-            return report, set()
+            return report, frozenset()
+        if refuted := self._refuted(report):
+            raise WrongShortcutError(refuted)
         results = []
         left_open = set()
         for result in report.results:
@@ -63,10 +75,10 @@ class Shortcuts:
             elif _is_final(report, result.verdict):
                 results.append(attrs.evolve(result, property=asked))
             else:
-                left_open.add(asked)
+                left_open.add(asked.name)
         names = tuple(result.property.name for result in results)
         searches = (attrs.evolve(report.searches[0], properties=names),) if names else ()
-        return attrs.evolve(report, results=tuple(results), searches=searches), left_open
+        return attrs.evolve(report, results=tuple(results), searches=searches), frozenset(left_open)
 
 
 def _is_final(report: Report, verdict: Verdict) -> bool:

@@ -7,7 +7,7 @@ import attrs
 import click
 
 from splitbrain.checks.execution.engines import search
-from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.execution.tally import Meter
 from splitbrain.checks.execution.task import Task
 from splitbrain.checks.plan import Plan
 from splitbrain.cli.click_extensions import Command
@@ -129,7 +129,7 @@ def _refuse_larger(plan: Plan, largest: int, *, merges: bool) -> None:
     for engine, most in (first, ("auto", few)):
         counting = attrs.evolve(request, engine=engine, limits=most)
         watchdog = Watchdog(most.seconds, most.memory)
-        found = search(Task(system, (), counting, watchdog, Tally(), symmetry=symmetry)).exploration
+        found = search(Task(system, (), counting, watchdog, Meter(), symmetry=symmetry)).exploration
         if found.stopped is None or found.stopped.kind != "time":
             break
     if found.interrupted:

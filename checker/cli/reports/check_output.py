@@ -158,7 +158,7 @@ def _suggest_spill(plan: Plan, named: set[str], report: Report) -> None:
 def _print_resumption(plan: Plan, report: Report) -> None:
     """Print the command that resumes an unfinished search, if there is a checkpoint."""
     kept = plan.request.checkpoints
-    stopped = report.exploration.stopped
+    stopped = report.stopped
     if kept is None or stopped is None or stopped.kind == "decided" or not kept.exists():
         return
     words = click.get_current_context().meta[WORDS]

@@ -72,6 +72,10 @@ class CheckpointPolicy:
         """Whether there is a checkpoint to resume."""
         return self.part(self.directory, 0).is_file() or (self.directory / self.OLD_FILE).is_file()
 
+    def has_next(self) -> bool:
+        """Whether a resumed check had gone on from the search that this checkpoint has."""
+        return self.resume and self.part(self.directory / self.NEXT, 0).exists()
+
     @property
     def revision(self) -> int:
         """The revision of the rules that this search depends on."""

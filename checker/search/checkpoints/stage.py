@@ -8,6 +8,8 @@ from typing import Any
 
 #: The name of the description that must be the same for a search to resume another.
 SEARCH = "search"
+#: The name of the description of its job; see `checks/stored_agenda.py`.
+AGENDA = "agenda"
 
 
 class Stage:

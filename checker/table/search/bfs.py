@@ -31,8 +31,6 @@ if TYPE_CHECKING:
 PLACE = ("head", "level", "level_end")
 #: The size to which chunks shrink as a search approaches its limit on states.
 LAST_CHUNK = 512
-#: The confirmation of a complete search with fewer states is short.
-STATES_WORTH_SAVING = 1 << 15
 #: The kinds of `StopReason` after which a check may go on with another pass.
 _ENDS_OF_PASSES = ("large", "refuted", "violated")
 
@@ -104,11 +102,8 @@ class TableBreadthFirst:
             if not isinstance(error, KeyboardInterrupt):
                 self._save()
             raise
-        # Even after a complete search, a limit may end the confirmation or the next pass.
-        has_more = (
-            stopped or self.workspace.system.dead_messages or self.head >= STATES_WORTH_SAVING
-        )
-        if has_more and not self.workspace.evaluation.decided:
+        # Even after a complete search, a limit may end the confirmation or the next search.
+        if not self.workspace.evaluation.decided:
             self._save(is_interim=stopped is None or stopped.kind in _ENDS_OF_PASSES)
         return stopped
 

@@ -28,8 +28,8 @@ from splitbrain.traces.formats.files import has_signature, remove_own, require_e
 from splitbrain.traces.formats.replacing import replacing
 from splitbrain.traces.formats.versions import version_problem
 
-#: Version 2 has a stage, and a log of several passes.
-VERSION = 2
+#: Version 2 has a stage, and a log of several passes. The stage of version 3 has an agenda.
+VERSION = 3
 FORMATS = [f"splitbrain checkpoint {version}" for version in range(1, VERSION + 1)]
 FORMAT = FORMATS[-1]
 #: The size of a digest, in bytes.
