@@ -58,7 +58,9 @@ class SearchKind:
             rules: The user's changes to the fault model.
             given: The parameters that the user has set, and "properties" if any are named.
         """
-        environment = requested_environment(plan.protocol, rules, is_deep=plan.request.is_deep)
+        environment = requested_environment(
+            plan.protocol, rules, adds_outages=plan.request.adds_outages
+        )
         return attrs.evolve(plan, environment=environment)
 
     def prepare(self, plan: Plan) -> Plan:

@@ -164,7 +164,7 @@ class Pace(Steady):
     def _would_be_cut_off(self, work: int) -> bool:
         """Whether the states, which reductions can shrink, are using up a limit on work."""
         spent = self._meter.work
-        if self._work_limit is None or not self._plan.request.is_deep:
+        if self._work_limit is None or not self._plan.request.reduces_within_work:
             return False
         if spent < thresholds.SPENT_SHARE * self._work_limit:
             return False
@@ -229,9 +229,7 @@ class Pace(Steady):
             return None
         schedule = None
         # Shards exist to complete a large search.
-        wants_episodes = request.episodes != "never" and not (
-            request.sharding or request.fills_table
-        )
+        wants_episodes = request.episodes != "never" and not request.sharding
         if wants_episodes and episodes_apply(task.system, task.properties):
             schedule = EpisodeSchedule(
                 self._meter.count_parts,

@@ -270,7 +270,7 @@ def requested_environment(
     changes: Mapping[str, Any],
     assumed: Mapping[str, int] | None = None,
     *,
-    is_deep: bool = False,
+    adds_outages: bool = False,
 ) -> Environment:
     """The model's environment with these changes.
 
@@ -279,12 +279,12 @@ def requested_environment(
 
     Args:
         assumed: Budgets that the search may add.
-        is_deep: See `SearchRequest`.
+        adds_outages: See `SearchRequest`.
     """
     environment = environment_with(protocol, changes)
     table = handlers(type(protocol))
     for name, why in without_effect(change_environment(environment, assumed or {}), table).items():
-        if changes.get(name) and not (is_deep and name in LOSS_RULES):
+        if changes.get(name) and not (adds_outages and name in LOSS_RULES):
             message = f"{name}: {changes[name]} has no effect: {why}"
             if hasattr(environment.budget, name):
                 raise UsageError(message)

@@ -72,8 +72,7 @@ def why_exempt(plan: Plan, system: System, exploration: Exploration, prop: Prope
     stays_cut = coverage.get("cut") and not coverage.get("heal")
     if stays_cut and all(is_exempt(Situation(cut=pairs)) for pairs in system.cuts(start)):
         return f"it applies after a partition heals, and none does with --heal {environment.heal}"
-    if plan.request.is_deep:
-        # It has a row with restarts, and names the exempt properties of each other row.
+    if not plan.request.requires_each_fault:
         return ""
     ids = system.model_cache.ids
     returning = {id for id, _ in start.allowed_faults("restarts", ids) if coverage.get("restart")}

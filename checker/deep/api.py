@@ -155,7 +155,7 @@ def deep_check(
         if type(value) is not int or value < 1:
             raise UsageError(f"{name}: {value!r} is not an integer of at least 1")
     request = SearchRequest(
-        workers=workers, limits=Limits(seconds=time_limit, memory=max_memory), is_deep=True
+        workers=workers, limits=Limits(seconds=time_limit, memory=max_memory), adds_outages=True
     )
     plan = requested_plan(model_of(type(model)), model, request, world, properties, all_properties)
     refuse_unsuitable(plan)

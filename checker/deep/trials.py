@@ -23,6 +23,7 @@ from splitbrain.search.hunt.statistics import SHORT_WALKS
 from splitbrain.search.hunt.strategies.mix import RESTART_PERIOD, has_restarts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import REDUCTIONS, Engine
+from splitbrain.search.thresholds import DEEP_STATES_BEFORE_TABLE_ENGINE
 from splitbrain.search.work import STATES_PER_UNIT
 from splitbrain.spec.claims.majority import declared_name
 
@@ -109,7 +110,11 @@ class Trial(NamedTuple):
             engine=resources.engine,
             limits=limits,
             reduce_when_large=reductions,
-            is_deep=True,
+            reduces_within_work=True,
+            confirms_depth=True,
+            # The table has a row with restarts, and names the exempt properties of each other row.
+            requires_each_fault=False,
+            reference_states=DEEP_STATES_BEFORE_TABLE_ENGINE,
             seeks_suspects=not self.skips_suspects,
             episodes="never",
         )

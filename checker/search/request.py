@@ -4,6 +4,7 @@ from typing import Literal
 
 import attrs
 
+from splitbrain.search import thresholds
 from splitbrain.search.api import Limits, Observer, Search
 from splitbrain.search.checkpoints.policy import CheckpointPolicy
 from splitbrain.search.checkpoints.sharding import Sharding
@@ -53,8 +54,10 @@ class SearchRequest:
     #: The `REDUCTIONS` that are wanted. Only the planner reads this.
     reduce: frozenset[str] = frozenset()
     #: Whether a shipped model's symmetry may rest on its catalogue: see
-    #: `splitbrain.search.reductions.verified`. With `fills_table`, so may its determinism.
+    #: `splitbrain.search.reductions.verified`.
     trusts_catalogue: bool = True
+    #: Whether its determinism may then rest on the tests too, so that no call is repeated.
+    trusts_determinism: bool = False
     #: The `REDUCTIONS` with which a breadth-first search begins again once it proves large.
     reduce_when_large: frozenset[str] = frozenset()
     #: Whether a catalogue stores the counts. They must then depend on no guess: the search finds no
@@ -65,10 +68,16 @@ class SearchRequest:
     may_be_idle: bool = False
     #: Whether a hunt that has not exercised the code may exceed `Limits.walks`, to pass a build.
     seeks_evidence: bool = False
-    #: Whether this is one of the many searches of a failure table.
-    fills_table: bool = False
-    #: Whether this is part of a deep check, in which a rule for losses applies to further outages.
-    is_deep: bool = False
+    #: Whether further searches add outages, to which a rule for losses applies although none is here.
+    adds_outages: bool = False
+    #: Whether a property is vacuous if it exempts every run with some fault of the scope.
+    requires_each_fault: bool = True
+    #: Whether a search that gives way is confirmed in full, because the depth that it covers counts.
+    confirms_depth: bool = False
+    #: Whether a plain search gives way to reductions before its states use up `Limits.work`.
+    reduces_within_work: bool = False
+    #: The states, or random steps, before the table engine takes over.
+    reference_states: int = attrs.Factory(lambda: thresholds.STATES_BEFORE_TABLE_ENGINE)
     episodes: Episodes = "also"
     #: See `Monitor.seeks_suspects`.
     seeks_suspects: bool = True

@@ -20,6 +20,13 @@ EPISODE_UNIT_COST = 60
 #: A call that tests a guess of `fields=`, or the computation of a new local state.
 CALL_COST = 50
 
+# The reference engine gives way to the table engine
+
+#: The states, or random steps, before that. Loading the table engine takes about as long.
+STATES_BEFORE_TABLE_ENGINE = 200
+#: The same for the many searches of a deep check, which load it only once.
+DEEP_STATES_BEFORE_TABLE_ENGINE = 20
+
 # A plain search gives way to a reduced one
 
 #: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.

@@ -173,7 +173,10 @@ class JobResult:
 
 def run_job(job: Job, request: SearchRequest) -> JobResult:
     """Search until every property is decided. Raises ModelError if the model fails."""
-    request = attrs.evolve(request, until="decided", may_be_idle=True, fills_table=True)
+    # The many searches of a table have little time for episodes, or for repeating calls.
+    request = attrs.evolve(
+        request, until="decided", may_be_idle=True, episodes="never", trusts_determinism=True
+    )
     report = check(job.plan(request))
     exploration = report.exploration
     if exploration.interrupted:

@@ -15,6 +15,7 @@ from splitbrain.checks.report import Report
 from splitbrain.cli.main import run
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
+from splitbrain.search import thresholds
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
@@ -60,10 +61,10 @@ def told(report: Report) -> tuple[Any, ...]:
 def test_a_search_that_proves_large_moves_to_the_tables(
     monkeypatch: pytest.MonkeyPatch, broken: bool, search: Any
 ) -> None:
-    monkeypatch.setattr(engines, "STATES_BEFORE_TABLE_ENGINE", 10_000)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_TABLE_ENGINE", 10_000)
     reference = check(plan(broken, search=search))
     assert reference.engine == "reference"
-    monkeypatch.setattr(engines, "STATES_BEFORE_TABLE_ENGINE", 100)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_TABLE_ENGINE", 100)
     moved = check(plan(broken, search=search))
     assert moved.engine == "table"
     assert told(moved)[4] == told(reference)[4]
@@ -154,7 +155,7 @@ def test_an_interrupt_between_the_engines_keeps_the_results(monkeypatch):
     whole = plan()
     report = check(evolve(whole, properties=(nobody_leads, *whole.properties)))
     assert report.exploration.interrupted
-    assert report.exploration.counts.distinct >= engines.STATES_BEFORE_TABLE_ENGINE
+    assert report.exploration.counts.distinct >= thresholds.STATES_BEFORE_TABLE_ENGINE
     assert [r.verdict for r in report.results[:2]] == [Verdict.VIOLATED, Verdict.UNDETERMINED]
 
 
@@ -172,7 +173,7 @@ def many() -> tuple[Property, ...]:
 def test_a_model_that_outgrows_the_tables_stays_on_the_reference_engine(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(engines, "STATES_BEFORE_TABLE_ENGINE", 100)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_TABLE_ENGINE", 100)
     report = check(evolve(plan(), properties=many()))
     assert (report.engine, report.exploration.counts.distinct) == ("reference", 2855)
     assert report.exploration.complete
@@ -186,7 +187,7 @@ def test_many_random_walks_move_to_the_tables(
     monkeypatch: pytest.MonkeyPatch, broken: bool
 ) -> None:
     """A walk has at most 10 steps, so 100 steps are 10 walks."""
-    monkeypatch.setattr(engines, "STATES_BEFORE_TABLE_ENGINE", 100)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_TABLE_ENGINE", 100)
     walks = {"search": "random", "seed": 4, "until": "explored"}
     few, many = Limits(walks=10, depth=10), Limits(walks=11, depth=10)
     assert check(plan(broken, limits=few, **walks)).engine == "reference"
@@ -197,13 +198,13 @@ def test_many_random_walks_move_to_the_tables(
 
 
 def test_a_property_that_few_walks_decide_needs_no_tables(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(engines, "STATES_BEFORE_TABLE_ENGINE", 20_000)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_TABLE_ENGINE", 20_000)
     report = check(plan(True, search="random", limits=Limits(walks=1_000_000)))
     assert (report.engine, report.verdict) == ("reference", Verdict.VIOLATED)
 
 
 def test_walks_of_no_steps_move_too(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(engines, "STATES_BEFORE_TABLE_ENGINE", 10)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_TABLE_ENGINE", 10)
     report = check(plan(search="random", limits=Limits(walks=11, depth=0)))
     assert (report.engine, told(report)[:3]) == ("table", (1, 0, 0))
 
@@ -224,13 +225,13 @@ def test_a_first_run_says_that_it_compiles(
     assert phases[0] == "compiling" and "filling tables" in phases
 
 
-@pytest.mark.parametrize(("is_deep", "engine"), [(False, "reference"), (True, "table")])
-def test_a_search_of_a_deep_check_moves_to_the_tables_sooner(is_deep, engine):
-    assert check(plan(limits=Limits(states=100), is_deep=is_deep)).engine == engine
+@pytest.mark.parametrize(("states", "engine"), [(200, "reference"), (20, "table")])
+def test_a_request_chooses_when_a_search_moves_to_the_tables(states, engine):
+    assert check(plan(limits=Limits(states=100), reference_states=states)).engine == engine
 
 
 def test_a_limit_of_few_states_ends_the_first_engine(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(engines, "STATES_BEFORE_TABLE_ENGINE", 100)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_TABLE_ENGINE", 100)
     report = check(plan(limits=Limits(states=50)))
     assert (report.engine, report.exploration.stopped) == ("reference", StopReason("states", 50))
     report = check(plan(limits=Limits(states=500)))

@@ -291,7 +291,7 @@ def test_an_outgrown_search_repeats_its_sample(picking, monkeypatch):
         {"stopped": StopReason("work")},
         {"violated": True},
         {"failure": object()},
-        {"is_deep": True},
+        {"confirms_depth": True},
     ],
 )
 def test_a_search_with_a_result_is_not_outgrown(change):
@@ -299,7 +299,12 @@ def test_a_search_with_a_result_is_not_outgrown(change):
         search = SimpleNamespace(**facts)
         return confirm._is_outgrown(SimpleNamespace(request=search), search, search)
 
-    large = {"stopped": StopReason("large"), "violated": False, "failure": None, "is_deep": False}
+    large = {
+        "stopped": StopReason("large"),
+        "violated": False,
+        "failure": None,
+        "confirms_depth": False,
+    }
     assert is_outgrown(**large)
     assert not is_outgrown(**large | change)
 

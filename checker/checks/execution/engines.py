@@ -23,10 +23,6 @@ if TYPE_CHECKING:
     from splitbrain.table.explorer import TableExplorer
     from splitbrain.table.tabulate.tables import SystemTables
 
-#: The states, or random steps, before the table engine takes over. Loading it takes about as long.
-STATES_BEFORE_TABLE_ENGINE = 200
-#: The same for the searches of a deep check, which load it only once.
-DEEP_STATES_BEFORE_TABLE_ENGINE = 20
 #: Seconds of searching before missing kernels are compiled in the background.
 COMPILE_AFTER_SECONDS = 0.3
 #: Beyond this many states, a search without a time limit waits for the compiler.
@@ -61,8 +57,7 @@ def search(task: Task) -> SearchResult:
     begun = monotonic()
     if not either:
         return _large_search(task, begun, either)
-    is_deep = task.request.is_deep
-    part = task.part(DEEP_STATES_BEFORE_TABLE_ENGINE if is_deep else STATES_BEFORE_TABLE_ENGINE)
+    part = task.part(task.request.reference_states)
     if part is None:
         return _reference(task)
     limits, ending = part

@@ -189,8 +189,7 @@ class _Coordinator:
     def watch_calls(self) -> None:
         """Once, raise ModelError for a mistake in the user's code that would hide a violation."""
         plan = self._plan
-        # The first search of a deep check has watched the same code.
-        if self._is_watched or self.findings or self._request.is_deep:
+        if self._is_watched or self.findings:
             return
         self._is_watched = True
         if not has_users_code(plan.protocol, plan.properties):

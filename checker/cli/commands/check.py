@@ -178,7 +178,7 @@ def _choose(arguments: CheckArguments) -> tuple[Selection, Search]:
         if arguments.start:
             selected, search = _continued(arguments.start, options, arguments.request)
         else:
-            request = attrs.evolve(arguments.request, is_deep=arguments.deep)
+            request = attrs.evolve(arguments.request, adds_outages=arguments.deep)
             find_model = find_stored if arguments.storage.resume else find
             selected = choose(**options, request=request, find_model=find_model)
             search = check
