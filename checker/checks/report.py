@@ -144,6 +144,24 @@ class Report:
         """Why some search of the check is incomplete; None if all are complete."""
         return self.exploration.stopped or self.test_stopped
 
+    @property
+    def proven(self) -> set[Property]:
+        """The properties for which its searches have the evidence of a pass.
+
+        A goal of `@reachable` needs a run. Any other needs a complete, confirmed search as its last.
+        """
+        is_complete = {name: each.complete for each in self.searches for name in each.properties}
+        holding = (each for each in self.results if each.verdict is Verdict.HOLDS)
+        return {
+            each.property
+            for each in holding
+            if (
+                each.run
+                if each.property.kind == "reachable"
+                else is_complete.get(each.property.name)
+            )
+        }
+
     def only_violations(self) -> Report:
         """This report of one search, as if it had checked only the violated properties."""
         results = tuple(result for result in self.results if result.verdict is Verdict.VIOLATED)

@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 from splitbrain import Id, at_rest, reachable, recoverable
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.provisional.crashed_nodes import confirmed, crash_tests
-from splitbrain.checks.report import Report, Result
+from splitbrain.checks.report import Report, Result, SearchSummary
 from splitbrain.search.api import Counts, Exploration
 from splitbrain.search.monitor import Verdict
 from splitbrain.semantics.stop_reason import StopReason
@@ -41,7 +41,9 @@ def holding(prop, *down):
 
 def report_of(plan, results, stopped=None):
     exploration = Exploration(Counts(), stopped, 0, {})
-    return Report(plan, plan.system(), exploration, tuple(results), "reference")
+    names = tuple(prop.name for prop in plan.properties)
+    search = SearchSummary(names, (), 1, stopped is None, 1, rests_on_catalogue=False)
+    return Report(plan, plan.system(), exploration, (*results,), "reference", searches=(search,))
 
 
 def checked_again(

@@ -162,7 +162,8 @@ def test_a_property_has_the_verdict_of_its_precondition_on_the_own_network(verdi
 
     def search(plan):
         assert (plan.environment, plan.properties) == (BAG, (goal,))
-        return report_of(plan, [Result(goal, verdict, "why", None)], stopped)
+        run = run_to(plan.system(), 1) if verdict is HOLDS else None
+        return report_of(plan, [Result(goal, verdict, "why", run)], stopped)
 
     witness = result_after(attempt, goal, HOLDS, 2)
     report = conclude(attempt, holding(always), holding(prop), witness, search=search)

@@ -127,8 +127,8 @@ def confirmed(report: Report, again: Report) -> Report:
             " after a crash, as a decision must, record it in a history, because testing `up` would"
             f" hide it. Otherwise {fix}"
         )
-    holding = {each.property for each in again.results if each.verdict is Verdict.HOLDS}
-    doubted = [form.origin for form in again.plan.properties if form.origin and form not in holding]
+    proven = again.proven
+    doubted = [form.origin for form in again.plan.properties if form.origin and form not in proven]
     return _withdrawn(report, doubted, reason, is_doubtful=is_decided)
 
 

@@ -56,7 +56,7 @@ def without_second_copies(plan: Plan, report: Report) -> Plan | None:
 
 def with_last_copies(plan: Plan, report: Report, again: Report) -> Report:
     """The report itself if fading crashes confirm its goals, and otherwise one with their results."""
-    if again.exploration.complete and again.verdict is Verdict.HOLDS:
+    if again.proven.issuperset(again.plan.properties):
         return report
     fading = attrs.evolve(again.plan, request=plan.request)
     both = merged(fading, [report, again], report.dropped, {})

@@ -62,15 +62,14 @@ def untested_preconditions(own: Plan, report: Report) -> tuple[Property, ...]:
 
 def with_preconditions(report: Report, goals: Report) -> Report:
     """A property that holds in an attempt gets the verdict of the search for its precondition."""
-    missed = {
-        each.property.name: each for each in goals.results if each.verdict is not Verdict.HOLDS
-    }
+    missed = {each.property.name: each for each in goals.results if not each.run}
     results = []
     for result in report.results:
         prop = result.property
         if goal := missed.get(_goal_name(prop)):
-            reason = silence(prop) if goal.verdict is Verdict.VACUOUS else goal.reason
-            result = Result(prop, goal.verdict, reason, None)
+            result = Result(prop, Verdict.UNDETERMINED, goal.reason, None)
+            if goal.verdict is Verdict.VACUOUS:
+                result = Result(prop, Verdict.VACUOUS, silence(prop), None)
         results.append(result)
     exploration = report.exploration
     if goals.exploration.halted:
