@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.catalogue.catalogue import read
+from splitbrain.catalogue.catalogue import plan_of_scope, read
 from splitbrain.catalogue.regression import run
 from splitbrain.loading.registry import installed
 from tests.tiers.markers import marked
@@ -21,6 +21,14 @@ SMALLEST = [each.full_name(bug) for each in CATALOGUES if (bug := smallest_bug(e
 SLOW = [each.full_name(row) for each in CATALOGUES for row in each.rows if row.slow]
 ALL = [each.full_name(row) for each in CATALOGUES for row in each.rows]
 SMALL = [name for name in SMALLEST if name not in SLOW]
+SMALL_SCOPES = [
+    each.full_name(row)
+    for each in CATALOGUES
+    for row in each.scopes
+    if not row.slow
+    and row.transitions < 100_000
+    and plan_of_scope(each.model, row).environment.budget.has_crashes
+]
 #: The README's tier has these.
 TINY = {"bully/one-link-deposes-leader", "consul/commit-with-half", "raft/commit-index-falls"}
 
@@ -43,6 +51,14 @@ def test_the_smallest_bug_of_a_model_is_as_expected(name):
     ),
 )
 def test_a_row_is_as_expected(name):
+    assert not run(*name.split("/")).problems
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("name", SMALL_SCOPES)
+def test_a_shipped_pass_does_not_rest_on_a_crashed_node(name, monkeypatch):
+    exemption = "splitbrain.checks.provisional.crashed_nodes.is_shipped_check"
+    monkeypatch.setattr(exemption, lambda protocol, properties: False)
     assert not run(*name.split("/")).problems
 
 

@@ -4,12 +4,9 @@ import shutil
 from contextlib import contextmanager
 from unittest import mock
 
-from attrs import evolve
-
 from splitbrain.checks.check import check
 from splitbrain.search.checkpoints.model_code import ModelCode
 from splitbrain.search.checkpoints.policy import CheckpointPolicy
-from splitbrain.search.checkpoints.stage import Stage
 from splitbrain.table.search.checkpoint_files import Chain, read_last
 
 
@@ -40,13 +37,16 @@ def interrupted_checks(plan, folder, most=None):
         whole = check(plan.searched(checkpoints=policy))
     resumptions = []
     for copy in copies[:: len(copies) // most + 1 if most else 1]:
-        stage = Stage()
-        stage.resume(stage_of(copy))
-        resuming = evolve(policy, directory=copy, every=1e9, resume=True, stage=stage)
-        stored = stage_of(copy)
-        with mock.patch("os.fsync"):
-            resumptions.append((stored, check(plan.searched(checkpoints=resuming))))
+        resumptions.append((stage_of(copy), resumed_check(plan, copy)))
     return whole, resumptions
+
+
+def resumed_check(plan, directory):
+    code = ModelCode(type(plan.protocol))
+    policy = CheckpointPolicy(directory, {}, code, every=1e9, resume=True)
+    policy.stage.resume(stage_of(directory))
+    with mock.patch("os.fsync"):
+        return check(plan.searched(checkpoints=policy))
 
 
 def verdicts(report):

@@ -48,6 +48,7 @@ def reset_readers(task: Task) -> dict[Property, tuple[Declaration, ...]]:
 
 def _unaware_parts(protocol: Protocol, prop: Property, views: Sequence[Any]) -> list[Declaration]:
     """The property and its histories, without those that notice crashes or get no view."""
+    # The further search would double the time. `tests/catalogue/test_rows.py` runs it instead.
     if is_shipped_check(protocol, [prop]):
         return []
     parts: list[Declaration] = [*prop.folds] if prop.declared.blind else [prop, *prop.folds]

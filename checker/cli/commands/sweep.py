@@ -201,7 +201,7 @@ def _run(
 def _checked(plan: Plan, progress: Progress, may_reduce: bool) -> tuple[Plan, Report]:
     """Check a point. One that proves large begins again with --reduce, unless --max-states is given.
 
-    The rule of `checks/reducing/auto_reduction.py` would change the state counts in a grid: it reduces
+    The rule of `checks/pace.py` would change the state counts in a grid: it reduces
     a symmetric model much earlier, and never a search that is about to end.
     """
     request = plan.request

@@ -18,7 +18,4 @@ misses gives the values their numbers again. A checkpoint also has digests of th
 `checker/search/checkpoints/moved_files.py` finds those files again after the installation or the
 project has moved. Increase `REVISION` in `checker/search/checkpoints/policy.py` when a change of an
 engine alters the states, their numbering or a verdict.
-
-**Cached tables** exist for shipped models only. They are read only if their digest matches, and if only
-the user or root can write their files.
 """
