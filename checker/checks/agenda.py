@@ -1,6 +1,6 @@
 """The state of a check between two searches, as frozen data: its jobs, and its results so far."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from enum import StrEnum
 from functools import cached_property
 from typing import Any
@@ -54,14 +54,18 @@ class Turns:
     projected_work: float | None = None
 
 
+def _as_set(names: Iterable[str]) -> frozenset[str]:
+    return frozenset(names)
+
+
 @attrs.frozen(kw_only=True)
 class Method:
     """How a job searches, and what it has learnt not to try. A checkpoint stores every field."""
 
     #: As in `SearchRequest`.
     symmetry: bool = False
-    reduce: frozenset[str] = attrs.field(default=frozenset(), converter=frozenset)
-    reduce_when_large: frozenset[str] = attrs.field(default=frozenset(), converter=frozenset)
+    reduce: frozenset[str] = attrs.field(default=frozenset(), converter=_as_set)
+    reduce_when_large: frozenset[str] = attrs.field(default=frozenset(), converter=_as_set)
     #: `Plan.found_groups` by name, and whether a search has refuted such groups.
     groups: tuple[tuple[str, ...], ...] = ()
     has_wrong_groups: bool = False
@@ -69,9 +73,9 @@ class Method:
     dropped: Mapping[str, str] = attrs.field(factory=dict)
     #: The states of the plain search that gave way, and the reductions that were added then.
     reduced_after: int | None = None
-    automatic: frozenset[str] = attrs.field(default=frozenset(), converter=frozenset)
+    automatic: frozenset[str] = attrs.field(default=frozenset(), converter=_as_set)
     #: The properties that get no shortcut; see `reducing/shortcuts.py`.
-    failed_shortcuts: frozenset[str] = attrs.field(default=frozenset(), converter=frozenset)
+    failed_shortcuts: frozenset[str] = attrs.field(default=frozenset(), converter=_as_set)
     #: See `reducing/field_inference.py`; None if the job guesses no fields.
     field_corrections: Mapping[str, Fields] | None = attrs.field(factory=dict)
     #: None once an attempt has ended by itself, so that no other follows.
