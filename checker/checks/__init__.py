@@ -18,10 +18,9 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
 4. `revision.py` turns the outcome (`outcomes.py`) into the next agenda. It adds or drops reductions,
    and adds a job for each result that may rest on a duplicate, a dead sender, a second copy or a
    crashed node (`provisional/`). A checkpoint stores the agenda (`stored_agenda.py`).
-5. `passing.py` alone grants a pass: a complete, confirmed search has decided the property, and no
-   waiting job names it. The `Report` (`report.py`) has the exit code. `wording/summary.py` puts its
-   outcome into words. `wording/assumptions.py` lists the conditions of that verdict as `Assumption`
-   records, which the text, the JSON and the HTML all show.
+5. `passing.py` grants the passes, by the rule in ARCHITECTURE.md. The `Report` (`report.py`) has the
+   exit code. `wording/summary.py` puts its outcome into words. `wording/assumptions.py` lists the
+   conditions of that verdict as `Assumption` records, which the text, the JSON and the HTML all show.
 
 **Reductions that rest on assumptions.** A reduced search may assume that a message is dead, which means
 that no later delivery of it has an effect. `execution/passes.py` repeats the search until one pass

@@ -186,7 +186,7 @@ class Agenda:
 
     @property
     def is_violated(self) -> bool:
-        """Whether the check has a counterexample that no waiting job would replace."""
+        """For the line of progress: whether an earlier search has violated an asked property."""
         job = self.main_job
         is_asked = job.purpose in (Purpose.ASKED, Purpose.DEAD_SENDERS)
         reports = job.reports if is_asked else (self.report,)

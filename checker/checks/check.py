@@ -23,8 +23,8 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
 
     begun: the `time.monotonic` value from which the time limit counts.
 
-    Raises UsageError or UnsoundError if the planner refuses the options, and UnsoundError if symmetry
-    reduction was requested for an asymmetric model.
+    Raises UsageError or UnsoundError if the planner refuses the options, and any error of a search that
+    `revised` cannot avoid, such as the UnsoundError for a wrong `symmetric()` under `--symmetry`.
     """
     plan, begun = _prepared(plan, monotonic() if begun is None else begun)
     agenda = first_agenda(plan)

@@ -67,7 +67,7 @@ class Pace(Steady):
         self._work_limit = request.limits.work
         #: The work of the check's other jobs, which has limits of its own.
         self._others_work = meter.earlier.work - job.work
-        # A limit on work is meant for one search.
+        # The turns would use up a limit on work.
         wants_turns = SET_NETWORK in request.reduce and self._work_limit is None
         self._takes_turns = wants_turns and may_try_set_network(job.current_plan, search)
         self._side_hunt: SideHunt | None = None

@@ -3,7 +3,7 @@
 import attrs
 
 from splitbrain.checks.agenda import Agenda
-from splitbrain.checks.report import Report, Result
+from splitbrain.checks.report import Report
 from splitbrain.search.monitor import Verdict
 
 
@@ -12,12 +12,9 @@ def report_of(agenda: Agenda) -> Report:
     report = agenda.report
     assert report, "the first job has not ended"
     granted = report.proven.difference(*(job.named for job in agenda.waiting))
+    holding = {each.property for each in report.results if each.verdict is Verdict.HOLDS}
     reason = str(report.exploration.stopped or "a search for it has not run")
-    results = (
-        Result(each.property, Verdict.UNDETERMINED, reason, None)
-        if each.verdict is Verdict.HOLDS and each.property not in granted
-        else each
-        for each in report.results
+    report = report.withdrawn(holding - granted, reason)
+    return attrs.evolve(
+        report, tally=report.tally.with_costs_of(agenda.tally), seconds=agenda.seconds
     )
-    tally = report.tally.with_costs_of(agenda.tally)
-    return attrs.evolve(report, results=tuple(results), tally=tally, seconds=agenda.seconds)

@@ -1,7 +1,7 @@
 """The results of a check."""
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 import attrs
 
@@ -161,6 +161,18 @@ class Report:
                 else is_complete.get(each.property.name)
             )
         }
+
+    def withdrawn(
+        self, properties: Collection[Property], reason: str, *, is_doubtful: bool = False
+    ) -> Report:
+        """The report in which these properties are undetermined."""
+        results = (
+            Result(each.property, Verdict.UNDETERMINED, reason, None, is_doubtful=is_doubtful)
+            if each.property in properties
+            else each
+            for each in self.results
+        )
+        return attrs.evolve(self, results=tuple(results))
 
     def only_violations(self) -> Report:
         """This report of one search, as if it had checked only the violated properties."""

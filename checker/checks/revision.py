@@ -16,6 +16,7 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
 from splitbrain.semantics.calls.merged_views import IncompleteFieldsError, WrongGuessError
 from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.spec.properties import Property
 from splitbrain.traces.wording.scope import listed
 
 _DEAD_SENDERS = "a counterexample keeps hearing from a dead node"
@@ -42,7 +43,7 @@ def revised(agenda: Agenda, outcome: Outcome) -> Agenda:
         case Refuted() if retry := _without_cause(job, outcome):
             waiting = [retry, *later]
         case Refuted(error=SplitbrainError()) if job.purpose.is_detour:
-            # It has called the model with duplicates. A real error recurs without them.
+            # An attempt calls the model with duplicates. A real error recurs in the job itself.
             waiting = [later[0].retried(_OWN_NETWORK, turns=None), *later[1:]]
         case Refuted():
             raise outcome.error
@@ -68,7 +69,7 @@ def _with_results(job: Job, outcome: Finished) -> Job:
     )
 
 
-def _with_report(job: Job, report: Report, done: Set[object]) -> Job:
+def _with_report(job: Job, report: Report, done: Set[Property]) -> Job:
     rest = tuple(prop for prop in job.open if prop not in done)
     return attrs.evolve(job, open=rest, reports=(*job.reports, report))
 
@@ -145,13 +146,13 @@ def _without_first_job(agenda: Agenda) -> Agenda:
     """End the first job, and add the jobs that test its provisional results."""
     job, *later = agenda.waiting
     report = merged(job.current_plan, job.reports, job.method.dropped, job.schedule.undecidable)
-    if job.purpose.is_detour:
-        return attrs.evolve(agenda, waiting=(*_after_detour(job, report, later[0]), *later[1:]))
     report = attrs.evolve(report, tally=agenda.tally, reduced_after=job.method.reduced_after)
     repetition = last_copies.without_dead_senders(job.plan, report)
     fading = last_copies.without_second_copies(job.plan, report)
     earlier = agenda.report or report
     match job.purpose:
+        case Purpose.ATTEMPT | Purpose.PRECONDITIONS:
+            return attrs.evolve(agenda, waiting=(*_after_detour(job, report, later[0]), *later[1:]))
         case Purpose.ASKED if repetition:
             waiting = (Job.planned(Purpose.DEAD_SENDERS, repetition, _DEAD_SENDERS),)
             tally = Tally().with_costs_of(agenda.tally)
@@ -160,12 +161,13 @@ def _without_first_job(agenda: Agenda) -> Agenda:
             tests = [Job.planned(Purpose.LAST_COPIES, fading, _LAST_COPIES)] if fading else []
             return _with_crash_tests(agenda, report, tests)
         case Purpose.LAST_COPIES:
+            # Its verdicts change which properties owe the test of crashed nodes.
             both = last_copies.with_last_copies(agenda.plan, earlier, report)
             return _with_crash_tests(agenda, both, [])
-        case _ if repetition and not report.exploration.interrupted:
+        case Purpose.CRASHED_NODES if repetition and not report.exploration.interrupted:
             again = Job.planned(Purpose.CRASHED_NODES, repetition, _DEAD_SENDERS)
             return attrs.evolve(agenda, waiting=(again, *later))
-        case _:
+        case Purpose.CRASHED_NODES:
             tests = [Job.planned(Purpose.CRASHED_NODES, fading, _LAST_COPIES)] if fading else []
             report = crashed_nodes.confirmed(earlier, report)
             return attrs.evolve(agenda, waiting=(*tests, *later), report=report)

@@ -1,4 +1,4 @@
-"""Runs the next search of an agenda, and says how it has ended. It decides nothing else."""
+"""Runs the next search of an agenda, and says how it has ended. `revision.py` decides what follows."""
 
 import gc
 from contextlib import ExitStack
@@ -58,7 +58,7 @@ class Runner:
         try:
             outcome = search.conclude(search.run(self._begun))
         except Exception as error:
-            # Only a wrong set of fields may replace a checkpoint that has not been read.
+            # Only incomplete fields, which include a wrong guess, may replace an unread checkpoint.
             if self._store.stage.is_unread and not isinstance(error, IncompleteFieldsError):
                 raise
             outcome = search.refute(error)

@@ -191,13 +191,14 @@ def _with_method(job: Job, stored: Mapping[str, Any]) -> Job:
     permitted = request.reduce | request.reduce_when_large
     if request.symmetry:
         permitted |= {SYMMETRY}
+    is_required = request.symmetry and not method.has_wrong_groups
     omitted = (
         (request.reduce & {SYMMETRY, DEAD_MESSAGES}) - method.reduce - method.reduce_when_large
     )
     dropped = dict.fromkeys(sorted(omitted), "the stored search began without it")
     method = attrs.evolve(
         method,
-        symmetry=request.symmetry or (method.symmetry and SYMMETRY in permitted),
+        symmetry=is_required or (method.symmetry and SYMMETRY in permitted),
         reduce=method.reduce & permitted,
         reduce_when_large=method.reduce_when_large & permitted,
         groups=tuple(map(tuple, method.groups)),

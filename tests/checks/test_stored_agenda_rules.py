@@ -145,6 +145,14 @@ def test_a_stored_method_adds_no_reduction_that_the_options_exclude(tmp_path):
     assert (method.symmetry, method.reduce) == (False, frozenset())
 
 
+@pytest.mark.parametrize("is_refuted", [False, True])
+def test_a_requested_symmetry_stays_off_only_if_its_groups_were_refuted(is_refuted, tmp_path):
+    stage = translated({"stage": {"check": POSITION, "search": {}}})
+    stage["agenda"]["jobs"][0]["method"]["has_wrong_groups"] = is_refuted
+    job = restored(agenda_for(safe, symmetry=True), stage, tmp_path).next_job()
+    assert job.method.symmetry is not is_refuted
+
+
 @pytest.mark.parametrize("agenda", [{}, {"jobs": [], "tally": {}}, {"jobs": [{"method": 1}]}])
 def test_a_damaged_agenda_is_reported(agenda, tmp_path):
     with pytest.raises(AssumptionError, match="this checkpoint is damaged"):

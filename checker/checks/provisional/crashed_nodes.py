@@ -2,7 +2,7 @@
 
 A crash resets the volatile fields of a node. That erases a wrong decision, looks like the end of a
 job, and returns an initial leader to its office. A property or history may depend on this only if it
-notices crashes (`semantics/property_forms/outage_reads.py`). Any other is searched again:
+notices crashes (`semantics/property_forms/outage_reads.py`). Any other of a user is searched again:
 
 - If a reset changes what it reads, a crashed node keeps its last values until it restarts.
 - A goal must also be met by the running nodes (`semantics/property_forms/running_nodes.py`).
@@ -77,7 +77,7 @@ def crash_tests(plan: Plan, report: Report) -> tuple[Report, list[Plan]]:
             # The second search would only move that change to the restart.
             reason = f"a crash changes its history {histories[0]} by resetting a node"
             fix = _fix(views, "let the history return its value unchanged unless `after.up`")
-            report = _withdrawn(report, [prop], f"{reason}: {fix}", is_doubtful=True)
+            report = report.withdrawn([prop], f"{reason}: {fix}", is_doubtful=True)
         elif _is_cluster_goal(prop) and (prop in unaware or _hiding(views)):
             form = by_running_nodes(prop, plan.protocol)
             forms.append(attrs.evolve(form, sees_last_values=bool(readers)))
@@ -130,19 +130,7 @@ def confirmed(report: Report, again: Report) -> Report:
         )
     proven = again.proven
     doubted = [form.origin for form in again.plan.properties if form.origin and form not in proven]
-    return _withdrawn(report, doubted, reason, is_doubtful=is_decided)
-
-
-def _withdrawn(
-    report: Report, properties: Sequence[Property], reason: str, *, is_doubtful: bool
-) -> Report:
-    results = tuple(
-        Result(each.property, Verdict.UNDETERMINED, reason, None, is_doubtful=is_doubtful)
-        if each.property in properties
-        else each
-        for each in report.results
-    )
-    return attrs.evolve(report, results=results)
+    return report.withdrawn(doubted, reason, is_doubtful=is_decided)
 
 
 def _hiding(views: Sequence[Any]) -> list[Any]:
