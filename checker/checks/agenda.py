@@ -66,8 +66,8 @@ class Method:
     symmetry: bool = False
     reduce: frozenset[str] = attrs.field(default=frozenset(), converter=_as_set)
     reduce_when_large: frozenset[str] = attrs.field(default=frozenset(), converter=_as_set)
-    #: `Plan.found_groups` by name, and whether a search has refuted such groups.
-    groups: tuple[tuple[str, ...], ...] = ()
+    #: `Plan.found_groups` by name; None until the job begins. Then whether a search has refuted them.
+    groups: tuple[tuple[str, ...], ...] | None = None
     has_wrong_groups: bool = False
     #: The reductions that do not apply, each with the reason.
     dropped: Mapping[str, str] = attrs.field(factory=dict)
@@ -103,22 +103,26 @@ class Job:
     reason: str = ""
 
     @classmethod
-    def of(cls, purpose: Purpose, plan: Plan, dropped: Mapping[str, str], reason: str = "") -> Job:
+    def of(cls, purpose: Purpose, plan: Plan, reason: str = "") -> Job:
         """A job that has not begun."""
         request = plan.request
         method = Method(
             symmetry=request.symmetry,
             reduce=request.reduce,
             reduce_when_large=request.reduce_when_large,
-            groups=names_of(plan.found_groups),
-            dropped=dropped,
         )
         return cls(purpose, plan, method, plan.properties, reason=reason)
 
-    @classmethod
-    def planned(cls, purpose: Purpose, plan: Plan, reason: str = "") -> Job:
-        """A new job without the reductions that the planner excludes. Raises its refusals."""
-        return cls.of(purpose, plan, plan_searches(plan).dropped, reason)
+    def detour(self, purpose: Purpose, plan: Plan, reason: str) -> Job:
+        """A job that serves this one, and knows which of its reductions apply."""
+        known = self.method
+        job = Job.of(purpose, plan)
+        return job.retried(reason, groups=known.groups, dropped=known.dropped, turns=known.turns)
+
+    def begun(self, **changes: Any) -> Job:
+        """The job with these changes to its method, and the reductions that the planner then drops."""
+        job = self.retried(self.reason, **changes)
+        return job.retried(self.reason, dropped=job.schedule.dropped)
 
     def retried(self, reason: str, **changes: Any) -> Job:
         """The job with these changes to its method."""
@@ -130,7 +134,9 @@ class Job:
         method = self.method
         ids = {str(id): id for id in process_ids(self.plan.protocol)} if method.groups else {}
         # The checkpoint of another scope has other names. The engine refuses it.
-        groups = tuple(tuple(ids[name] for name in group if name in ids) for group in method.groups)
+        groups = tuple(
+            tuple(ids[name] for name in group if name in ids) for group in method.groups or ()
+        )
         return attrs.evolve(self.plan, found_groups=groups).searched(
             symmetry=method.symmetry,
             reduce=method.reduce,
@@ -194,7 +200,7 @@ class Agenda:
 
 
 def first_agenda(plan: Plan) -> Agenda:
-    return Agenda(plan, (Job.planned(Purpose.ASKED, plan),))
+    return Agenda(plan, (Job.of(Purpose.ASKED, plan),))
 
 
 def names_of(groups: Groups) -> tuple[tuple[str, ...], ...]:

@@ -136,7 +136,7 @@ class Report:
     #: the whole model, in which the counterexamples begin.
     continues_a_run: bool = False
     tally: Tally = attrs.field(factory=Tally, eq=False)
-    #: Why a search that tests a result of this one is incomplete.
+    #: The signal or the lack of a resource that has ended a search which tests a result of this one.
     test_stopped: StopReason | None = None
 
     @property

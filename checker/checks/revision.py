@@ -56,9 +56,8 @@ def revised(agenda: Agenda, outcome: Outcome) -> Agenda:
 def attempt_for(job: Job) -> Job:
     """The detour on a set network for the next search of a job."""
     plan = set_attempt.attempt_plan(job.detour_plan())
-    attempt = Job.of(Purpose.ATTEMPT, plan, job.method.dropped)
     reason = "a set network has all these runs, and may have fewer states"
-    return attempt.retried(reason, turns=job.method.turns)
+    return job.detour(Purpose.ATTEMPT, plan, reason)
 
 
 def _with_results(job: Job, outcome: Finished) -> Job:
@@ -154,28 +153,28 @@ def _without_first_job(agenda: Agenda) -> Agenda:
         case Purpose.ATTEMPT | Purpose.PRECONDITIONS:
             return attrs.evolve(agenda, waiting=(*_after_detour(job, report, later[0]), *later[1:]))
         case Purpose.ASKED if repetition:
-            waiting = (Job.planned(Purpose.DEAD_SENDERS, repetition, _DEAD_SENDERS),)
+            waiting = (Job.of(Purpose.DEAD_SENDERS, repetition, _DEAD_SENDERS),)
             tally = Tally().with_costs_of(agenda.tally)
             return attrs.evolve(agenda, waiting=waiting, report=report, tally=tally)
         case Purpose.ASKED | Purpose.DEAD_SENDERS:
-            tests = [Job.planned(Purpose.LAST_COPIES, fading, _LAST_COPIES)] if fading else []
+            tests = [Job.of(Purpose.LAST_COPIES, fading, _LAST_COPIES)] if fading else []
             return _with_crash_tests(agenda, report, tests)
         case Purpose.LAST_COPIES:
             # Its verdicts change which properties owe the test of crashed nodes.
             both = last_copies.with_last_copies(agenda.plan, earlier, report)
             return _with_crash_tests(agenda, both, [])
         case Purpose.CRASHED_NODES if repetition and not report.exploration.interrupted:
-            again = Job.planned(Purpose.CRASHED_NODES, repetition, _DEAD_SENDERS)
+            again = Job.of(Purpose.CRASHED_NODES, repetition, _DEAD_SENDERS)
             return attrs.evolve(agenda, waiting=(again, *later))
         case Purpose.CRASHED_NODES:
-            tests = [Job.planned(Purpose.CRASHED_NODES, fading, _LAST_COPIES)] if fading else []
+            tests = [Job.of(Purpose.CRASHED_NODES, fading, _LAST_COPIES)] if fading else []
             report = crashed_nodes.confirmed(earlier, report)
             return attrs.evolve(agenda, waiting=(*tests, *later), report=report)
 
 
 def _with_crash_tests(agenda: Agenda, report: Report, first: list[Job]) -> Agenda:
     report, plans = crashed_nodes.crash_tests(agenda.plan, report)
-    tests = (Job.planned(Purpose.CRASHED_NODES, plan, _CRASHED_NODES) for plan in plans)
+    tests = (Job.of(Purpose.CRASHED_NODES, plan, _CRASHED_NODES) for plan in plans)
     return attrs.evolve(agenda, waiting=(*first, *tests), report=report)
 
 
@@ -190,7 +189,7 @@ def _after_detour(detour: Job, report: Report, job: Job) -> tuple[Job, ...]:
         if goals := set_attempt.untested_preconditions(own, report):
             plan = attrs.evolve(own, properties=goals)
             reason = "a precondition may need a duplicate"
-            test = Job.of(Purpose.PRECONDITIONS, plan, job.method.dropped, reason)
+            test = job.detour(Purpose.PRECONDITIONS, plan, reason)
             return attrs.evolve(test, attempt=report), job
     if kept := set_attempt.kept_results(own, report):
         job = _with_report(job, kept, {each.property for each in kept.results})

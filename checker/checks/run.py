@@ -6,7 +6,7 @@ from functools import cached_property, partial
 
 import attrs
 
-from splitbrain.checks.agenda import Agenda, Groups, Job, Purpose
+from splitbrain.checks.agenda import Agenda, Groups, Job, Purpose, names_of
 from splitbrain.checks.execution.tally import Meter
 from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.outcomes import Finished, GaveWay, Outcome, Refuted
@@ -15,7 +15,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch
 from splitbrain.checks.provisional.set_attempt import on_own_network
 from splitbrain.checks.reducing.auto_reduction import Prospects
-from splitbrain.checks.reducing.likeness import find_groups
+from splitbrain.checks.reducing.likeness import find_groups, find_groups_in_time
 from splitbrain.checks.reducing.shortcuts import Shortcuts, WrongShortcutError
 from splitbrain.checks.report import Report
 from splitbrain.checks.stored_agenda import AgendaStore
@@ -44,6 +44,16 @@ class Runner:
     def close(self) -> None:
         if self._memo:
             self._memo.stack.close()
+
+    def prepared(self, agenda: Agenda) -> Agenda:
+        """If the first job has not begun, find the symmetry that it asks for."""
+        job, *later = agenda.waiting
+        if job.method.groups is not None:
+            return agenda
+        groups = job.plan.found_groups
+        if job.method.symmetry or SYMMETRY in job.method.reduce:
+            groups = find_groups_in_time(job.plan, self._begun)
+        return attrs.evolve(agenda, waiting=(job.begun(groups=names_of(groups)), *later))
 
     def run(self, agenda: Agenda) -> Outcome:
         """Run and confirm the next search of the first job."""
@@ -88,7 +98,7 @@ class _Search:
 
     def run(self, begun: float) -> Report:
         job = self._job
-        plan = self._store.storing(self._search.narrow(job.current_plan))
+        plan = self._store.storing(job, self._search.narrow(job.current_plan))
         system = self._memo.system_for(job, self._search, plan)
         task = new_task(plan, system, self._search, self._meter, begun)._replace(
             pace=self._pace,

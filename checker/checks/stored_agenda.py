@@ -20,7 +20,8 @@ from splitbrain.checks.pace import Pace
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
 from splitbrain.checks.revision import attempt_for
-from splitbrain.errors import AssumptionError
+from splitbrain.errors import AssumptionError, UsageError
+from splitbrain.search.checkpoints.sharding import Sharding
 from splitbrain.search.checkpoints.stage import AGENDA, SEARCH, Stage
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import DEAD_MESSAGES, SYMMETRY
@@ -56,6 +57,8 @@ class AgendaStore:
 
     def resumed(self, agenda: Agenda) -> Agenda:
         """Call this before each search. Returns the agenda with the methods that a checkpoint has."""
+        if not _is_stored(agenda.waiting[0]):
+            return agenda
         # An attempt without a result shares the directory of its job.
         jobs = (
             job
@@ -71,13 +74,20 @@ class AgendaStore:
             self._advance(agenda)
         if not self.stage.stored:
             return agenda
+        assert self._policy
+        directory = self._policy.directory
         try:
+            stored = self.stage.stored[AGENDA]
+            if is_first and stored["jobs"][-1]["question"]["purpose"] != Purpose.ASKED:
+                raise UsageError(
+                    f"{directory}: this checkpoint belongs to a further search of a check. Resume from"
+                    " the directory that was given to --checkpoint"
+                )
             # The engine refuses a first checkpoint of another check, and leaves it intact.
-            restored = _restored(agenda, self.stage.stored[AGENDA], is_trusted=is_first)
+            restored = _restored(agenda, stored, is_trusted=is_first)
         except (LookupError, TypeError, ValueError) as error:
-            assert self._policy
             raise AssumptionError(
-                f"{self._policy.directory}: this checkpoint is damaged. Start again without --resume"
+                f"{directory}: this checkpoint is damaged. Start again without --resume"
             ) from error
         if restored is None:
             # Under other limits, the search before it may have decided other properties.
@@ -86,19 +96,22 @@ class AgendaStore:
 
     def _advance(self, agenda: Agenda) -> None:
         """Leave the directory to the search that has given a result."""
-        # A resumed check could not reach a further directory, or would derive other jobs first.
+        first = self._plan.request.checkpoints
+        # After an unfinished search, a resumed check would derive other jobs.
         is_unfinished = agenda.report is not None and agenda.report.stopped is not None
-        can_reach = self._policy and self._policy.exists() and not is_unfinished
+        can_reach = first and first.exists() and not is_unfinished
         self._policy = next_checkpoint(self._policy) if self._policy and can_reach else None
-        self._sharding = self._sharding and attrs.evolve(self._sharding, fallback=None)
+        self._sharding = _without_fallback(self._sharding)
 
     @property
     def has_gone_on(self) -> bool:
         """Whether the search that is about to resume had ended, because the next has a checkpoint."""
         return self.stage.is_unread and self._policy is not None and self._policy.has_next()
 
-    def storing(self, plan: Plan) -> Plan:
+    def storing(self, job: Job, plan: Plan) -> Plan:
         """The plan of a search, with the current directory."""
+        if not _is_stored(job):
+            return plan.searched(checkpoints=None, sharding=_without_fallback(self._sharding))
         return plan.searched(checkpoints=self._policy, sharding=self._sharding)
 
     @contextmanager
@@ -109,6 +122,16 @@ class AgendaStore:
             self.stage.describing(SEARCH, cache(partial(_describe_search, plan, task))),
         ):
             yield
+
+
+def _is_stored(job: Job) -> bool:
+    """The directory belongs to the attempt until its preconditions show whether it has a result."""
+    return job.purpose is not Purpose.PRECONDITIONS
+
+
+def _without_fallback(sharding: Sharding | None) -> Sharding | None:
+    """A spilled search that nobody can resume needs no checkpoint of its own."""
+    return sharding and attrs.evolve(sharding, fallback=None)
 
 
 def _current_jobs(agenda: Agenda) -> tuple[Job, ...]:
@@ -158,7 +181,7 @@ def _restored(agenda: Agenda, stored: Mapping[str, Any], *, is_trusted: bool) ->
     jobs = _current_jobs(agenda)
     entries = [*stored["jobs"]]
     attempt = entries.pop(0) if len(entries) > len(jobs) else None
-    if not is_trusted and not _match(jobs, entries, attempt):
+    if not is_trusted and not _match(jobs, entries):
         return None
     restored = [
         _with_method(job, entry["method"]) for job, entry in zip(jobs, entries, strict=True)
@@ -176,9 +199,9 @@ def _restored(agenda: Agenda, stored: Mapping[str, Any], *, is_trusted: bool) ->
     return attrs.evolve(agenda, waiting=(*restored, *agenda.waiting[len(jobs) :]), tally=tally)
 
 
-def _match(jobs: tuple[Job, ...], entries: list[Any], attempt: Any) -> bool:
+def _match(jobs: tuple[Job, ...], entries: list[Any]) -> bool:
     """Whether the stored jobs ask the same questions. A release may have stored only a part of each."""
-    if len(jobs) != len(entries) or (attempt and attempt["question"]["purpose"] != Purpose.ATTEMPT):
+    if len(jobs) != len(entries):
         return False
     pairs = zip(jobs, entries, strict=True)
     return all(entry["question"].items() <= _question(job).items() for job, entry in pairs)
@@ -201,8 +224,7 @@ def _with_method(job: Job, stored: Mapping[str, Any]) -> Job:
         symmetry=is_required or (method.symmetry and SYMMETRY in permitted),
         reduce=method.reduce & permitted,
         reduce_when_large=method.reduce_when_large & permitted,
-        groups=tuple(map(tuple, method.groups)),
+        groups=tuple(map(tuple, method.groups or ())),
         dropped={**dropped, **method.dropped},
     )
-    job = attrs.evolve(job, method=method)
-    return job.retried("", dropped=job.schedule.dropped)
+    return attrs.evolve(job, method=method, reason="").begun()

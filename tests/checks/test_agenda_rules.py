@@ -7,6 +7,7 @@ from splitbrain.checks.agenda import Turns
 from splitbrain.checks.passing import report_of
 from splitbrain.checks.reducing.shortcuts import WrongShortcutError
 from splitbrain.checks.revision import revised
+from splitbrain.checks.run import Runner
 from splitbrain.errors import ModelError, NotApplicableError, UnsoundError
 from splitbrain.search.request import DEAD_MESSAGES, ECHOES, REDUCTIONS, SYMMETRY
 from splitbrain.semantics.calls.merged_views import IncompleteFieldsError, WrongGuessError
@@ -132,7 +133,13 @@ def test_a_check_that_ends_early_grants_no_pass_that_owes_a_test(stopped):
 
 @pytest.mark.parametrize(
     ("verdict", "stopped"),
-    [(VIOLATED, None), (UNDETERMINED, "time"), (HOLDS, "time"), (HOLDS, None)],
+    [
+        (VIOLATED, None),
+        (UNDETERMINED, "failed"),
+        (UNDETERMINED, "time"),
+        (HOLDS, "time"),
+        (HOLDS, None),
+    ],
 )
 def test_a_property_that_may_see_a_reset_holds_only_if_its_form_does(verdict, stopped):
     agenda = finish(agenda_for(safe, other, crashes=1), result(other, reset_readers=()))
@@ -140,7 +147,7 @@ def test_a_property_that_may_see_a_reset_holds_only_if_its_form_does(verdict, st
     agenda = finish(agenda, result(safe, verdict), stopped=stopped)
     is_confirmed = (verdict, stopped) == (HOLDS, None)
     assert verdicts(agenda) == {"safe": HOLDS if is_confirmed else UNDETERMINED, "other": HOLDS}
-    assert bool(report_of(agenda).stopped) == bool(stopped)
+    assert bool(report_of(agenda).stopped) == (stopped == "time")
 
 
 def test_a_goal_that_passes_with_last_copies_still_owes_the_test_of_crashed_nodes():
@@ -252,3 +259,14 @@ def test_an_error_in_a_detour_discards_all_its_results():
     agenda = finish(attempting(conditional), result(PRECONDITION, UNDETERMINED))
     job = refute(agenda, ModelError("the model fails on a duplicate")).next_job()
     assert (job.purpose, job.open, job.method.turns) == ("asked", (conditional,), None)
+
+
+def test_each_job_finds_the_symmetry_of_its_own_properties(monkeypatch):
+    def find(plan, begun):
+        return () if safe in plan.properties else (plan.protocol.processes(),)
+
+    monkeypatch.setattr("splitbrain.checks.run.find_groups_in_time", find)
+    prepared = Runner(None, None, 0).prepared
+    agenda = prepared(agenda_for(safe, goal, network="set", reduce=frozenset([SYMMETRY])))
+    assert not agenda.next_job().current_plan.found_groups
+    assert prepared(finish(agenda)).next_job().current_plan.found_groups

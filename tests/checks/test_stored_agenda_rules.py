@@ -17,7 +17,17 @@ from splitbrain.table.search.checkpoint import Checkpoint
 from tests.checks.test_crashed_node_rules import has_leader, standby
 from tests.search.test_dead_sender_rules import Failover, the_backup_takes_over
 from tests.search.test_second_copy_rules import Handover, ends_served
-from tests.support.agendas import agenda_for, conditional, purposes, safe
+from tests.support.agendas import (
+    UNDETERMINED,
+    agenda_for,
+    conditional,
+    finish,
+    give_way,
+    goal,
+    purposes,
+    result,
+    safe,
+)
 from tests.support.clock import Clock
 from tests.support.interruptions import interrupted_checks, resumed_check, stage_of, verdicts
 from tests.support.jobs import expire_after_first_job
@@ -86,6 +96,43 @@ def test_the_checkpoint_of_another_job_spares_no_search(tmp_path):
     shutil.copytree(saved, tmp_path / "first")
     shutil.move(tmp_path / "first", saved / "next")
     assert resumed_check(plan, saved).verdict == "violated"
+
+
+@pytest.mark.ci
+def test_a_further_search_is_not_resumed_as_the_first(tmp_path):
+    model = standby(LEADS, fails_over=True)
+    plan = Plan(Model("model", type(model)), model, model.world(), (LEADS,))
+    interrupted_checks(plan, tmp_path, most=1)
+    with pytest.raises(UsageError, match="belongs to a further search"):
+        resumed_check(plan, tmp_path / "saved" / "next")
+
+
+def test_a_search_without_a_checkpoint_leaves_later_jobs_theirs(tmp_path):
+    policy = CheckpointPolicy(tmp_path, {}, None)
+    policy.part(tmp_path, 0).touch()
+    agenda = agenda_for(goal, network="set", crashes=1)
+    store = AgendaStore(agenda.plan.searched(checkpoints=policy))
+    directories = []
+    while job := agenda.next_job():
+        store.resumed(agenda)
+        directories.append(store.storing(job, job.plan).request.checkpoints.directory)
+        agenda = finish(agenda)
+    assert directories == [tmp_path.joinpath(*["next"] * depth) for depth in range(4)]
+
+
+def test_the_search_for_preconditions_takes_no_directory(tmp_path):
+    policy = CheckpointPolicy(tmp_path, {}, None)
+    policy.part(tmp_path, 0).touch()
+    agenda = agenda_for(conditional, safe, reduce=frozenset(REDUCTIONS) - {"deferred-replies"})
+    store = AgendaStore(agenda.plan.searched(checkpoints=policy))
+    agenda = store.resumed(give_way(store.resumed(agenda)))
+    precondition = evolve(conditional.about, name="the precondition of conditional")
+    agenda = store.resumed(
+        finish(agenda, result(precondition, UNDETERMINED), result(safe, UNDETERMINED))
+    )
+    assert store.storing(agenda.next_job(), agenda.plan).request.checkpoints is None
+    job = store.resumed(finish(agenda)).next_job()
+    assert store.storing(job, job.plan).request.checkpoints.directory == tmp_path / "next"
 
 
 @pytest.mark.ci

@@ -117,7 +117,7 @@ def confirmed(report: Report, again: Report) -> Report:
     if again.exploration.interrupted:
         report = attrs.evolve(report, exploration=attrs.evolve(report.exploration, stopped=stopped))
     is_decided = stopped is None or stopped.kind == "decided"
-    if not is_decided:
+    if again.exploration.halted:
         report = attrs.evolve(report, test_stopped=stopped)
     reason = f"it may depend on a crashed node, and the search for that ended ({stopped})"
     if is_decided:
