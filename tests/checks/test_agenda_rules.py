@@ -166,6 +166,14 @@ def test_the_form_for_crashed_nodes_is_itself_searched_with_last_copies(first, l
     assert verdicts(finish(agenda, result(goal, last))) == {"goal": verdict}
 
 
+def test_the_repetition_of_one_form_leaves_the_other_forms_waiting():
+    agenda = agenda_for(safe, goal, network="set", crashes=1)
+    agenda = finish(agenda, result(goal, has_second_copies=False, reset_readers=()))
+    assert [job.named for job in agenda.waiting] == [{goal}, {safe}]
+    agenda = finish(agenda, result(goal, VIOLATED, DEAD))
+    assert [job.named for job in agenda.waiting] == [{goal}, {safe}]
+
+
 def test_each_job_has_its_own_limit_on_work():
     agenda = refute(agenda_for(safe, crashes=1), IncompleteFieldsError({}))
     assert agenda.next_job().work == 1

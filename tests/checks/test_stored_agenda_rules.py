@@ -186,6 +186,14 @@ def test_a_position_of_version_2_becomes_an_attempt_and_its_job(tmp_path):
     assert (tally.states, tally.pass_number, tally.covered_steps) == (900, 3, {"safe": 4})
 
 
+def test_a_checkpoint_removes_no_waiting_job(tmp_path):
+    tests = finish(agenda_for(goal, network="set")).waiting
+    agenda = agenda_for(safe)
+    agenda = evolve(agenda, waiting=(*agenda.waiting, *tests))
+    stage = translated({"stage": {"check": POSITION, "search": {}}})
+    assert purposes(restored(agenda, stage, tmp_path)) == ["asked", "last-copies"]
+
+
 def test_a_stored_method_adds_no_reduction_that_the_options_exclude(tmp_path):
     stage = translated({"stage": {"check": POSITION | {"symmetry": True}, "search": {}}})
     method = restored(agenda_for(safe), stage, tmp_path).next_job().method
