@@ -281,6 +281,8 @@ def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, count: i
     refusals = 0
     for _ in range(count):
         CheckpointPolicy.part(tmp_path, 0).write_bytes(good)
+        # A resumed search that completes adds this part.
+        CheckpointPolicy.part(tmp_path, 1).unlink(missing_ok=True)
         chain = Chain(tmp_path)
         (part,) = chain.read()
         chain.close()

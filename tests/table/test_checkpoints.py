@@ -88,7 +88,9 @@ def test_temporary_files_of_a_killed_search_are_removed_without_a_new_write(
     left_over, others = (tmp_path / f"checkpoint.0.{pid}.part" for pid in (dead.pid, os.getpid()))
     left_over.touch()
     others.touch()
-    checked(capsys, "--engine", "table", "--checkpoint", tmp_path)
+    # A search that has decided all its properties writes no checkpoint.
+    decided = "--set", "broken=true", "--property", "election_safety"
+    checked(capsys, *decided, "--checkpoint", tmp_path)
     assert [*tmp_path.iterdir()] == [others]
 
 
