@@ -81,7 +81,7 @@ class AgendaStore:
             if is_first and stored["jobs"][-1]["question"]["purpose"] != Purpose.ASKED:
                 raise UsageError(
                     f"{directory}: this checkpoint belongs to a further search of a check. Resume from"
-                    " the directory that was given to --checkpoint"
+                    " the directory in which that check began"
                 )
             # The engine refuses a first checkpoint of another check, and leaves it intact.
             restored = _restored(agenda, stored, is_trusted=is_first)

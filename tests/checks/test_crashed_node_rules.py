@@ -10,42 +10,7 @@ from splitbrain.properties.views.leaders import LeaderView
 from tests.support.clock import Clock
 from tests.support.counting import engines
 from tests.support.jobs import expire_after_first_job
-
-
-@frozen
-class Node:
-    id: sb.Id
-    leads: bool = False
-    is_ready: bool = False
-
-
-@frozen
-class ShownNode(Node):
-    up: bool = True
-
-
-def has_leader(nodes):
-    return any(node.leads for node in nodes)
-
-
-def standby(prop, *, fails_over=False, node=Node):
-    """n1 leads from the start, and so again in the state to which a crash resets it."""
-
-    @frozen
-    class Standby(sb.Protocol):
-        environment = sb.Environment(budget=sb.Budget(crashes=1))
-        properties = (prop,)
-
-        def initial(self, id):
-            return node(id, leads=id.number == 1)
-
-        @sb.poll(reply=lambda s: s.leads)
-        def look(self, s, replies):
-            leads = s.leads or (fails_over and not any(replies.values()))
-            return sb.Outcome(evolve(s, leads=leads, is_ready=True))
-
-    return Standby()
-
+from tests.support.standbys import Node, ShownNode, has_leader, standby
 
 KINDS = [
     sb.at_rest,

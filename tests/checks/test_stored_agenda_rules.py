@@ -14,9 +14,6 @@ from splitbrain.migrations.checkpoints import stage_of as translated
 from splitbrain.search.checkpoints.policy import CheckpointPolicy
 from splitbrain.search.request import REDUCTIONS
 from splitbrain.table.search.checkpoint import Checkpoint
-from tests.checks.test_crashed_node_rules import has_leader, standby
-from tests.search.test_dead_sender_rules import Failover, the_backup_takes_over
-from tests.search.test_second_copy_rules import Handover, ends_served
 from tests.support.agendas import (
     UNDETERMINED,
     agenda_for,
@@ -29,8 +26,11 @@ from tests.support.agendas import (
     safe,
 )
 from tests.support.clock import Clock
+from tests.support.dead_leaders import Failover, the_backup_takes_over
+from tests.support.handovers import Handover, ends_served
 from tests.support.interruptions import interrupted_checks, resumed_check, stage_of, verdicts
 from tests.support.jobs import expire_after_first_job
+from tests.support.standbys import has_leader, standby
 
 LEADS = sb.at_rest(has_leader)
 CHECKS = [

@@ -1,66 +1,14 @@
 """A set network repeats the message of a dead node any number of times, but not forever."""
 
 import pytest
-from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.search.hunt.strategies.mix import hunt_seed
+from tests.support import dead_leaders
+from tests.support.dead_leaders import Failover
 
-N1, N2 = sb.ids("n", 2)
 ENGINES = pytest.mark.parametrize("engine", ["reference", "table"])
 MODES = pytest.mark.parametrize("crash_mode", ["auto", "abrupt"])
-
-
-@frozen
-class Heartbeat:
-    pass
-
-
-@frozen
-class Node:
-    id: sb.Id
-    leads: bool = False
-    follows: bool = False
-    suspicions: int = 0
-
-
-@sb.eventually_always()
-def the_backup_takes_over(nodes, world):
-    return N1 not in world.down or nodes[1].leads
-
-
-@frozen
-class Failover(sb.Protocol):
-    nodes: int = 2
-    #: The backup takes over after this many suspicions, but not after one more.
-    patience: int = 3
-    needs_heartbeat: bool = False
-
-    environment = sb.Environment(
-        "synchronous", "perfect", "set", budget=sb.Budget(crashes={"n1": 1})
-    )
-    properties = (the_backup_takes_over,)
-
-    def initial(self, id):
-        return Node(id)
-
-    def clusters(self):
-        return (sb.Cluster([Node(N1), Node(N2)], [sb.Envelope(N1, N2, Heartbeat())]),)
-
-    @sb.upon(Heartbeat)
-    def heartbeat(self, s, msg):
-        return sb.Outcome(evolve(s, follows=True, leads=False))
-
-    @sb.upon(sb.Suspect)
-    def suspect(self, s, peer):
-        if not s.follows:
-            return ()
-        return sb.Outcome(evolve(s, follows=False, suspicions=min(s.suspicions + 1, 3)))
-
-    @sb.timeout(when=lambda s: s.id == N2 and not s.follows)
-    def take_over(self, s):
-        is_willing = self.needs_heartbeat <= s.suspicions <= self.patience
-        return sb.Outcome(evolve(s, leads=is_willing))
 
 
 @pytest.mark.ci
@@ -118,7 +66,7 @@ def test_a_hunt_reports_no_such_cycle(crash_mode):
 @pytest.mark.ci
 @pytest.mark.parametrize("suffix", [".trace", ".itf.json"])
 def test_a_run_with_a_last_copy_replays(command, tmp_path, suffix):
-    model = f"{__file__}:Failover"
+    model = f"{dead_leaders.__file__}:Failover"
     file = tmp_path / f"run{suffix}"
     assert command("check", model, "--set=patience=2", "--out", file) == 13
     assert "the last copy" in command.out

@@ -12,82 +12,16 @@ from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.semantics.second_copies import second_copies_can_matter
 from splitbrain.semantics.system import System
 from splitbrain.traces.render import render
+from tests.support import handovers
 from tests.support.clock import Clock
+from tests.support.handovers import (
+    GOALS,
+    N1,
+    N2,
+    Handover,
+    Job,
+)
 from tests.support.jobs import expire_after_first_job, jobs_for
-
-N1, N2 = sb.ids("n", 2)
-
-
-@frozen
-class Job:
-    pass
-
-
-@frozen
-class Node:
-    id: sb.Id
-    up: bool = True
-    has_sent: bool = sb.durable(False)
-    has_job: bool = False
-    saved_job: bool = sb.durable(False)
-
-
-def is_served(nodes, world):
-    return N2 in world.down or not nodes[0].has_sent or nodes[1].has_job or nodes[1].saved_job
-
-
-@sb.at_rest()
-def ends_served(nodes, world):
-    return is_served(nodes, world)
-
-
-@sb.recoverable()
-def can_be_served(nodes, world):
-    return is_served(nodes, world)
-
-
-@sb.infinitely_often()
-def gets_served(nodes, world):
-    return is_served(nodes, world)
-
-
-@sb.invariant()
-def the_job_stays_in_the_set(nodes, messages):
-    return bool(messages) == nodes[0].has_sent
-
-
-@sb.at_rest()
-def ends_with_the_job_in_the_set(nodes, messages):
-    return bool(messages) == nodes[0].has_sent
-
-
-GOALS = ["ends_served", "can_be_served", "gets_served"]
-
-
-@frozen
-class Handover(sb.Protocol):
-    nodes: int = 2
-    saves_job: bool = False
-
-    environment = sb.Environment(network="set", budget=sb.Budget(crashes=2, restarts=1))
-    properties = (
-        ends_served,
-        can_be_served,
-        gets_served,
-        the_job_stays_in_the_set,
-        ends_with_the_job_in_the_set,
-    )
-
-    def initial(self, id):
-        return Node(id)
-
-    @sb.timeout(when=lambda s: s.id == N1 and not s.has_sent)
-    def hand_over(self, s):
-        return sb.Outcome(evolve(s, has_sent=True), [sb.Send(N2, Job())])
-
-    @sb.upon(Job)
-    def job(self, s, msg):
-        return sb.Outcome(evolve(s, has_job=True, saved_job=self.saves_job))
 
 
 @pytest.mark.parametrize("engine", ["reference", "table"])
@@ -112,7 +46,7 @@ def test_a_property_of_the_messages_sees_all_that_was_sent():
 
 @pytest.mark.ci
 def test_a_pass_has_the_counts_and_the_limits_of_the_first_search(command):
-    model = (f"{__file__}:Handover", "--set=saves_job=true", "--property=ends_served")
+    model = (f"{handovers.__file__}:Handover", "--set=saves_job=true", "--property=ends_served")
     assert command.json("check", *model, "--crash-mode=fading")["distinct"] > 24
     report = command.json("check", *model, "--max-states=24")
     # This is the count of the first search.
@@ -130,7 +64,7 @@ def test_an_unfinished_second_search_is_no_pass(monkeypatch):
 @pytest.mark.ci
 @pytest.mark.parametrize("goal", GOALS)
 def test_a_continuation_with_a_last_copy_replays(command, tmp_path, goal):
-    model = f"{__file__}:Handover"
+    model = f"{handovers.__file__}:Handover"
     start = tmp_path / "start.trace"
     run = tmp_path / "run.trace"
     simulation = sb.Simulation(Handover())
@@ -149,13 +83,13 @@ def test_a_sender_may_stay_down_although_restarts_are_unlimited():
 
 
 def test_the_report_names_the_second_search(command):
-    assert command("check", f"{__file__}:Handover", "--property=ends_served") == 12
+    assert command("check", f"{handovers.__file__}:Handover", "--property=ends_served") == 12
     assert command.out.count("for ends_served, again with --crash-mode fading") == 1
 
 
 @pytest.mark.ci
 def test_a_continuation_with_the_options_of_its_check_keeps_the_last_copy(command, tmp_path):
-    options = (f"{__file__}:Handover", "--property=ends_served", "--crash-mode=clean")
+    options = (f"{handovers.__file__}:Handover", "--property=ends_served", "--crash-mode=clean")
     run = tmp_path / "run.trace"
     assert command("check", *options, "--out", run) == 12
     assert command("check", *options, "--from", run) == 12
@@ -283,7 +217,7 @@ def test_a_second_search_follows_if_an_outage_can_lose_a_reply(second_searches):
 
 
 def test_the_states_of_a_second_search_are_counted(command, second_searches):
-    model = (f"{__file__}:Handover", "--set=saves_job=true", "--property=ends_served")
+    model = (f"{handovers.__file__}:Handover", "--set=saves_job=true", "--property=ends_served")
     report = command.json("check", *model)
     assert len(second_searches) == 1
     again = command.json("check", *model, "--crash-mode=fading")["distinct"]
