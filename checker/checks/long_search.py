@@ -65,21 +65,12 @@ def _lost_reductions(plan: Plan, options: Collection[str]) -> dict[str, str]:
     return {name: why for name, why in dropped.items() if name in in_memory}
 
 
-def next_checkpoint(policy: CheckpointPolicy) -> CheckpointPolicy:
+def next_checkpoint(policy: CheckpointPolicy, *, is_resumed: bool) -> CheckpointPolicy:
     """The policy that writes to a subdirectory. A resumed check continues the checkpoint in there."""
     directory = policy.directory / policy.NEXT
     if not directory.exists():
         policy.stage.created.append(directory)
-    _create(directory)
-    has_stored = policy.has_next()
-    policy = evolve(policy, directory=directory, resume=has_stored)
-    if has_stored:
-        policy = _resuming(policy)
-    else:
-        from splitbrain.table.search.checkpoint_files import require_room
-
-        require_room(directory)
-    return policy
+    return _opened(evolve(policy, directory=directory, resume=is_resumed and policy.has_next()))
 
 
 def discard_interim_checkpoint(plan: Plan) -> None:
@@ -167,8 +158,14 @@ def _checkpoints(
     if resume and not policy.exists():
         name = CheckpointPolicy.part(resume, 0).name
         raise UsageError(f"{resume}: there is no checkpoint ({name}) in this directory")
+    return _opened(policy)
+
+
+def _opened(policy: CheckpointPolicy) -> CheckpointPolicy:
+    """Create its directory, and resume or protect the checkpoint in there. Raises UsageError."""
+    directory = policy.directory
     _create(directory)
-    if checkpoint and policy.exists():
+    if not policy.resume and policy.exists():
         policy = _protect_existing(policy)
     if policy.resume:
         policy = _resuming(policy)

@@ -99,8 +99,10 @@ class AgendaStore:
         first = self._plan.request.checkpoints
         # After an unfinished search, a resumed check would derive other jobs.
         is_unfinished = agenda.report is not None and agenda.report.stopped is not None
-        can_reach = first and first.exists() and not is_unfinished
-        self._policy = next_checkpoint(self._policy) if self._policy and can_reach else None
+        if self._policy and first and first.exists() and not is_unfinished:
+            self._policy = next_checkpoint(self._policy, is_resumed=first.resume)
+        else:
+            self._policy = None
         self._sharding = _without_fallback(self._sharding)
 
     @property

@@ -47,20 +47,40 @@ def purpose_in(directory):
     return stage_of(directory)["agenda"]["jobs"][0]["question"]["purpose"]
 
 
-@pytest.mark.ci
-@pytest.mark.parametrize(("purpose", "model", "prop", "verdict"), CHECKS)
-def test_a_further_search_resumes(purpose, model, prop, verdict, tmp_path, monkeypatch):
-    loaded = []
+@pytest.fixture
+def loaded(monkeypatch):
+    """The directories whose checkpoints have been loaded."""
+    directories = []
 
     def load(checkpoint, load=Checkpoint.load):
-        loaded.append(checkpoint._policy.directory.name)
+        directories.append(checkpoint._policy.directory)
         return load(checkpoint)
 
     monkeypatch.setattr(Checkpoint, "load", load)
+    return directories
+
+
+@pytest.mark.ci
+def test_a_search_resumes_after_one_that_has_stored_nothing(tmp_path, loaded):
+    prop = sb.at_rest(lambda nodes: any(node.saved_job or not node.has_sent for node in nodes))
+    model = Handover(saves_job=True)
+    environment = evolve(model.environment, budget=sb.Budget(crashes=1, restarts=1))
+    plan = Plan(Model("model", Handover), model, environment, (prop,))
+    whole, _ = interrupted_checks(plan, tmp_path, most=1)
+    second = tmp_path / "saved" / "next"
+    for file in second.glob("checkpoint.*"):
+        file.unlink()
+    assert verdicts(resumed_check(plan, tmp_path / "saved")) == verdicts(whole)
+    assert second / "next" in loaded
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize(("purpose", "model", "prop", "verdict"), CHECKS)
+def test_a_further_search_resumes(purpose, model, prop, verdict, tmp_path, loaded):
     plan = Plan(Model("model", type(model)), model, model.world(), (prop,))
     whole, resumptions = interrupted_checks(plan, tmp_path, most=4)
     assert purpose_in(tmp_path / "saved" / "next") == purpose
-    assert "next" in loaded
+    assert any(directory.name == "next" for directory in loaded)
     for _, resumed in resumptions:
         assert (verdicts(resumed), resumed.tally.states) == (
             {prop.name: verdict},
@@ -84,6 +104,16 @@ def test_a_finished_check_leaves_no_checkpoint_of_its_further_searches(tmp_path)
         Handover(saves_job=True), properties=["ends_served"], checkpoint=tmp_path
     ).assert_holds()
     assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.ci
+def test_a_further_search_replaces_no_checkpoint_of_another_check(tmp_path):
+    options = {"properties": ["ends_served"], "checkpoint": tmp_path}
+    sb.check(Handover(), max_states=3, **options | {"checkpoint": tmp_path / "next"})
+    theirs = (tmp_path / "next" / "checkpoint.0").read_bytes()
+    with pytest.raises(UsageError, match="contains the checkpoint of another search"):
+        sb.check(Handover(saves_job=True), **options)
+    assert (tmp_path / "next" / "checkpoint.0").read_bytes() == theirs
 
 
 @pytest.mark.ci

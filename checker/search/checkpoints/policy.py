@@ -73,8 +73,8 @@ class CheckpointPolicy:
         return self.part(self.directory, 0).is_file() or (self.directory / self.OLD_FILE).is_file()
 
     def has_next(self) -> bool:
-        """Whether a resumed check had gone on from the search that this checkpoint has."""
-        return self.resume and self.part(self.directory / self.NEXT, 0).exists()
+        """Whether the subdirectory for the next search has a checkpoint."""
+        return self.part(self.directory / self.NEXT, 0).exists()
 
     @property
     def revision(self) -> int:
