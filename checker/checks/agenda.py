@@ -8,7 +8,7 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.execution.tally import Tally
-from splitbrain.checks.plan import Plan
+from splitbrain.checks.plan import Groups, Plan
 from splitbrain.checks.planner import PlannedSearch, SearchSchedule, plan_searches
 from splitbrain.checks.report import Report, Seconds
 from splitbrain.search import thresholds
@@ -18,9 +18,6 @@ from splitbrain.semantics.calls.beginnings import process_ids
 from splitbrain.semantics.calls.merged_views import Declaration
 from splitbrain.spec.locality import Fields
 from splitbrain.spec.properties import Property
-from splitbrain.spec.values import Id
-
-Groups = tuple[tuple[Id, ...], ...]
 
 
 class Purpose(StrEnum):

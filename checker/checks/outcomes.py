@@ -2,8 +2,9 @@
 
 import attrs
 
-from splitbrain.checks.agenda import Groups, Turns
+from splitbrain.checks.agenda import Turns
 from splitbrain.checks.execution.tally import Tally
+from splitbrain.checks.plan import Groups
 from splitbrain.checks.report import Report
 
 

@@ -35,6 +35,9 @@ from splitbrain.spec.stored_values import stored_value
 from splitbrain.spec.subject import Subject, subject_of
 from splitbrain.spec.values import Id
 
+#: Sets of interchangeable processes.
+Groups = tuple[tuple[Id, ...], ...]
+
 
 @attrs.frozen
 class Plan:
@@ -57,7 +60,7 @@ class Plan:
     #: If it is set, a hunt with one worker reports a violation only in a run that it accepts.
     is_claimed: RunFilter | None = None
     #: The processes that seem interchangeable, if the model declares none; see `reducing/likeness.py`.
-    found_groups: tuple[tuple[Id, ...], ...] = ()
+    found_groups: Groups = ()
 
     def __attrs_post_init__(self) -> None:
         definitions = *type(self.protocol).__mro__, *(prop.function for prop in self.properties)
@@ -72,7 +75,7 @@ class Plan:
         return System.checking(self.protocol, self.environment, self.properties)
 
     @property
-    def groups(self) -> tuple[tuple[Id, ...], ...]:
+    def groups(self) -> Groups:
         """The groups of processes that symmetry reduction renames, and verifies."""
         return self.found_groups or self.protocol.symmetric()
 

@@ -6,12 +6,12 @@ from functools import cached_property, partial
 
 import attrs
 
-from splitbrain.checks.agenda import Agenda, Groups, Job, Purpose, names_of
+from splitbrain.checks.agenda import Agenda, Job, Purpose, names_of
 from splitbrain.checks.execution.tally import Meter
 from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.outcomes import Finished, GaveWay, Outcome, Refuted
 from splitbrain.checks.pace import Pace
-from splitbrain.checks.plan import Plan
+from splitbrain.checks.plan import Groups, Plan
 from splitbrain.checks.planner import PlannedSearch
 from splitbrain.checks.provisional.set_attempt import on_own_network
 from splitbrain.checks.reducing.auto_reduction import Prospects

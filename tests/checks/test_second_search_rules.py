@@ -60,6 +60,7 @@ def checked_again(
         results = [evolve(each, reset_readers=()) for each in results]
     report, tests = crash_tests(plan, report_of(plan, results))
     for test in tests:
+        assert test.properties
         found = [Result(prop, verdict, "", None) for prop in test.properties]
         report = confirmed(report, report_of(test, found, stopped))
     return report

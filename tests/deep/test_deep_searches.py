@@ -149,3 +149,11 @@ def test_walks_evaluate_an_at_rest_property_only_in_quiescent_states():
     assert result.walks
     # The initial state is evaluated before the walks.
     assert seen == {0, 2}
+
+
+def test_a_trial_confirms_the_depth_that_its_row_reports():
+    space = space_of(TUTORIAL)
+    request = Trial(space.scope({}, RESTART), ("one_leader",), 1).plan(space, Resources()).request
+    assert request.confirms_depth
+    assert request.reduces_within_work
+    assert request.reference_states == 20

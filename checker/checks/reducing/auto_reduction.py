@@ -7,8 +7,7 @@ from typing import NamedTuple
 
 import attrs
 
-from splitbrain.checks.agenda import Groups
-from splitbrain.checks.plan import Plan
+from splitbrain.checks.plan import Groups, Plan
 from splitbrain.checks.planner import PlannedSearch, plan_searches
 from splitbrain.checks.reducing.gain import StateAt, dead_message_gain
 from splitbrain.checks.reducing.likeness import candidate_groups

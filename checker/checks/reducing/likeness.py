@@ -10,9 +10,8 @@ from itertools import islice
 
 import attrs
 
-from splitbrain.checks.agenda import Groups
 from splitbrain.checks.cheap_walks import STYLE_COUNT, monitored_walks
-from splitbrain.checks.plan import Plan
+from splitbrain.checks.plan import Groups, Plan
 from splitbrain.checks.reducing.gain import StateAt
 from splitbrain.errors import ModelError, NotApplicableError
 from splitbrain.host.undo import restoring
