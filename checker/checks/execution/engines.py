@@ -105,15 +105,14 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
         spent -= waited
         compiling += waited
     except TableLimitError as error:
-        if task.earlier_tables:
-            # New tables lack what only the earlier passes have needed.
-            return _large_search(task._replace(earlier_tables=None), begun, either)
         if task.request.checkpoints:
             raise TableLimitError(
                 f"{error}. The reference engine has no checkpoints: omit --checkpoint and --resume"
             ) from error
         if not either:
             raise
+        if task.meter.counts.distinct > task.request.reference_states:
+            task.meter.begin_pass("only the slower reference engine can search this model")
         found = _reference(task)
     exploration = attrs.evolve(found.exploration, seconds=found.exploration.seconds + spent)
     return found._replace(exploration=exploration, compiling=compiling)

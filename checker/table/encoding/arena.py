@@ -5,14 +5,19 @@ from math import prod
 from operator import mul
 from typing import Any
 
+from splitbrain.host.memory import resident
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Stopped
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.capacities import Capacities
-from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.encoding.offsets import channel_field
 from splitbrain.table.encoding.schema import AWAKE, AXES, FLAGS, LAST_BIT, TABLES, Tables, bit_of
-from splitbrain.table.native.buffer import Block
+from splitbrain.table.native.buffer import WIDTHS, Block
 from splitbrain.table.native.kernel import device, kernel
 from splitbrain.table.native.record import Int32_4D, Int64_1D
+
+#: Before the tables take this much more memory, its limit is tested.
+SUDDEN_BYTES = 1 << 24
 
 
 @device
@@ -31,7 +36,8 @@ def write_deliveries(tables: Tables, entries: Int64_1D, count: int) -> None:
         effects = entries[x + 3]
         i = c // tables.n
         j = c - i * tables.n
-        tables.deliveries[i, local, j, m] = effects
+        if local < tables.deliveries.shape[1] and m < tables.deliveries.shape[3]:
+            tables.deliveries[i, local, j, m] = effects
         if effects == 0 and m < LAST_BIT:
             tables.live[i, local, j] &= ~bit_of(m)
         if effects > 0 and tables.lists[effects] > 0:
@@ -97,24 +103,27 @@ def copy_table(table: Int32_4D, larger: Int32_4D, unknown: int) -> None:
 class Arena:
     """Owns `tables`. The record is replaced, not modified, so running kernels keep a valid one."""
 
-    def __init__(self, sizes: dict[str, int], largest: int, capacities: Capacities) -> None:
+    def __init__(self, sizes: dict[str, int], capacities: Capacities, memory: int | None) -> None:
         """
         Args:
             sizes: The length of each axis.
-            largest: The limit on the total number of entries.
+            memory: The limit for this process, in bytes.
         """
-        self._largest = largest
+        self._memory = memory
         self._capacities = capacities
         self.sizes = dict.fromkeys(AXES, 0)
         self._blocks = {name: Block("int32", *[0] * len(axes)) for name, axes in TABLES.items()}
         #: The strides of each table.
         self._steps: dict[str, tuple[int, ...]] = {}
-        self._lay_out(sizes)
+        #: The tables of `schema.SPARSE` that have stopped growing.
+        self.outgrown: set[str] = set()
+        self.sizes |= sizes
+        self._lay_out(_shapes(self.sizes, sizes.keys()))
         fields: dict[str, Any] = {n: 0 for n, expected in Tables.types.items() if expected is int}
         fields |= {"lists": Block("int64", 0), "combinations": Block("int64", 0, 2), **self._blocks}
         fields |= {"sights": Block("int64", 0, 2), "group_masks": Block("int64", 0, 0)}
         fields["said"] = Block("int64", 0, 0)
-        fields |= dict.fromkeys(("local_groups", "trie", "polls"), Block("int64", 0, 0))
+        fields |= dict.fromkeys(("local_groups", "trie", "polls", "sparse"), Block("int64", 0, 0))
         fields |= dict.fromkeys(("classes", "roots"), Block("int32", 0, 0))
         fields["bounds"] = Block("int64", 0)
         fields["assumptions"] = Block("int64", 0)
@@ -137,37 +146,46 @@ class Arena:
         self.tables = self.tables.replace(**fields)
 
     def make_room(self, wanted: dict[str, int]) -> None:
-        """Grow the axes to at least these lengths, or raise TableLimitError."""
+        """Grow the axes to at least these lengths. Raises Stopped at the memory limit."""
         larger = {
             axis: self._capacities.grown(self.sizes[axis], size, 1.5)
             for axis, size in wanted.items()
             if size > self.sizes[axis]
         }
-        if larger:
-            self.update(**self._lay_out(larger))
-
-    def _shapes(self, changed: Set[str]) -> dict[str, tuple[int, ...]]:
-        """The shapes of the tables that have one of these axes."""
-        sizes = self.sizes | {"j": self.sizes["i"]}
-        return {
-            name: tuple([sizes[axis] for axis in axes])
-            for name, axes in TABLES.items()
-            if not changed.isdisjoint(axes)
-        }
-
-    def _lay_out(self, larger: dict[str, int]) -> dict[str, Block]:
-        """Resize these axes, and return the tables that grew."""
+        if not larger:
+            return
+        shapes = _shapes(self.sizes | larger, larger.keys())
+        for name in a.SPARSE.keys() & shapes.keys():
+            if prod(shapes[name]) > self._capacities.dense:
+                self.outgrown.add(name)
+                del shapes[name]
+        self._require_memory(WIDTHS["int32"] * sum(map(prod, shapes.values())))
         self.sizes |= larger
-        shapes = self._shapes(larger.keys())
-        total = sum([prod(shapes.get(name, block.shape)) for name, block in self._blocks.items()])
-        if total > self._largest:
-            raise TableLimitError(f"the tables would take {4 * total:,} bytes")
+        self.update(**self._lay_out(shapes))
+
+    def _require_memory(self, more_bytes: int) -> None:
+        # The watchdog notices small steps in time.
+        if self._memory and more_bytes > SUDDEN_BYTES and resident() + more_bytes > self._memory:
+            raise Stopped(StopReason("memory", self._memory))
+
+    def _lay_out(self, shapes: dict[str, tuple[int, ...]]) -> dict[str, Block]:
+        """Give these tables new shapes, and return them."""
         for name, shape in shapes.items():
             table = self._blocks[name]
             grown = self._blocks[name] = Block("int32", *shape)
             copy_table(_with_four_axes(table), _with_four_axes(grown), -(name not in FLAGS))
             self._steps[name] = _steps(shape)
         return {name: self._blocks[name] for name in shapes}
+
+
+def _shapes(sizes: dict[str, int], changed: Set[str]) -> dict[str, tuple[int, ...]]:
+    """The shapes of the tables that have one of these axes."""
+    sizes = sizes | {"j": sizes["i"]}
+    return {
+        name: tuple([sizes[axis] for axis in axes])
+        for name, axes in TABLES.items()
+        if not changed.isdisjoint(axes)
+    }
 
 
 def _steps(shape: tuple[int, ...]) -> tuple[int, ...]:

@@ -15,6 +15,7 @@ class Capacities:
         entries: Length of each table axis.
         recent: Cached canonical forms per worker.
         numbers: Size of the lists and maps. The last two must be powers of two.
+        dense: The entries up to which a table of `schema.SPARSE` grows.
         gradual: Grow by an eighth instead of by a factor.
     """
 
@@ -27,6 +28,7 @@ class Capacities:
     recent: int = 1 << 15
     entries: int = 8
     numbers: int = 1 << 10
+    dense: int = 1 << 23
     gradual: bool = False
 
     def grown(self, size: int, least: int = 0, factor: float = 2) -> int:
@@ -37,5 +39,5 @@ NORMAL = Capacities()
 #: Minimal sizes and slow growth, so that tests exercise every resize.
 TINY = Capacities(
     places=8, states=1, needs=1, successors=1, chunk=1, most_in_chunk=512, recent=1, entries=1,
-    numbers=2, gradual=True,
+    numbers=2, dense=256, gradual=True,
 )  # fmt: skip

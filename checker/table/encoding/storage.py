@@ -11,8 +11,8 @@ from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.encoding.poll_map import PollMap
 from splitbrain.table.native.buffer import Block
 
-#: The most cells that the tables may take.
-LARGEST = 1 << 28
+#: Tables hold an offset in `Lists` as an int32.
+MAX_LIST_NUMBERS = 1 << 31
 
 
 class Lists:
@@ -44,6 +44,8 @@ class Lists:
         """Allocate `count` numbers, and return their offset."""
         at = self._used
         self._used = at + count
+        if self._used > MAX_LIST_NUMBERS:
+            raise MemoryError
         if self._used > len(self.block):
             larger = Block("int64", self._capacities.grown(len(self.block), self._used))
             self.block = self.block.copy_to(larger)
@@ -105,8 +107,10 @@ class Combinations:
 class Storage:
     """All arrays of one system's tables."""
 
-    def __init__(self, sizes: dict[str, int], capacities: Capacities) -> None:
-        self.arena = Arena(sizes, LARGEST, capacities)
+    def __init__(self, sizes: dict[str, int], capacities: Capacities, memory: int | None) -> None:
+        """For the arguments, see `Arena`."""
+        self.arena = Arena(sizes, capacities, memory)
+        self._sparse = Combinations(capacities)
         self.lists = Lists(capacities)
         self.combinations = Combinations(capacities)
         #: Property inputs other than views and histories.
@@ -114,6 +118,13 @@ class Storage:
         self.polls = PollMap(capacities)
         #: The record for which `locate_units` has last run.
         self._located: a.Tables | None = None
+
+    def put_sparse(self, name: str, c: int, x: int, y: int, value: int) -> None:
+        """Store an entry of a table in `Arena.outgrown`, for a channel and two numbers."""
+        kind = a.SPARSE[name]
+        place = x * self.arena.tables.n**2 + c
+        if self._sparse.get(kind, place, y) < 0:
+            self._sparse.put(kind, place, y, value)
 
     @property
     def arrays(self) -> a.Tables:
@@ -124,13 +135,15 @@ class Storage:
         tables = arena.tables
         sights = self.sights.block
         polls = self.polls.block
+        sparse = self._sparse.block
         if (
             tables.lists is not lists
             or tables.combinations is not combinations
             or tables.sights is not sights
             or tables.polls is not polls
+            or tables.sparse is not sparse
         ):
-            arena.update(lists=lists, combinations=combinations, sights=sights, polls=polls)
+            arena.update(lists=lists, combinations=combinations, sights=sights, polls=polls, sparse=sparse)
         if arena.tables is not self._located:
             self._located = arena.tables
             locate_units(arena.tables)

@@ -1,7 +1,7 @@
 """Compiled: takes the echoes of a state at once; see `splitbrain.semantics.reductions.echoes`."""
 
 from splitbrain.table.encoding.offsets import channel_field, visible_fields
-from splitbrain.table.encoding.schema import MEMO_UNION, UNION, Tables, memo_get, memo_key
+from splitbrain.table.encoding.schema import MEMO_UNION, UNION, Tables, channel_key, memo_get
 from splitbrain.table.kernels.fields import change_field, field
 from splitbrain.table.kernels.records import Scratch, Successors
 from splitbrain.table.kernels.visited_set import copy_row
@@ -35,7 +35,7 @@ def _add_messages(
             continue
         if content != before:
             other = union
-            union = memo_get(tables.combinations, memo_key(MEMO_UNION, content * n * n + c, other))
+            union = memo_get(tables.combinations, channel_key(MEMO_UNION, n, c, content, other))
             if union < 0:
                 record_miss(scratch, UNION, c, content, other)
                 continue

@@ -33,6 +33,7 @@ from splitbrain.table.kernels.echoes import merge_echoes
 from splitbrain.table.kernels.fields import any_differs, field, unpack
 from splitbrain.table.kernels.joint_events import effects_of_joining
 from splitbrain.table.kernels.local_steps import write_listed_steps, write_straight
+from splitbrain.table.kernels.lookups import effects_of_delivery
 from splitbrain.table.kernels.outages import add_last_copies, add_outage_losses
 from splitbrain.table.kernels.polls import add_polls
 from splitbrain.table.kernels.records import Scratch, Successors
@@ -90,7 +91,7 @@ def add_arrivals(tables: Tables, scratch: Scratch, c: int) -> None:
     if tables.keeps and heads >= 0 and wanted & (wanted - 1) == 0 and wanted >> LAST_BIT == 0:
         # Only one message has an effect and the channel keeps it, so the content is not needed.
         m = lowest(wanted)
-        effects = tables.deliveries[i, local, j, m]
+        effects = effects_of_delivery(tables, c, i, local, m)
         if effects < 0:
             record_miss(scratch, DELIVERY, c, local, m)
         add_event(scratch, effects, i, world, -1, 0, tables.unit[c])
@@ -102,7 +103,7 @@ def add_arrivals(tables: Tables, scratch: Scratch, c: int) -> None:
     for e in range(lists[at]):
         m = lists[at + 1 + 3 * e]
         rest = lists[at + 2 + 3 * e]
-        effects = tables.deliveries[i, local, j, m]
+        effects = effects_of_delivery(tables, c, i, local, m)
         if effects < 0:
             record_miss(scratch, DELIVERY, c, local, m)
         add_event(scratch, effects, i, world, c, rest, tables.unit[c])

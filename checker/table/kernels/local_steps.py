@@ -16,6 +16,7 @@ from splitbrain.table.encoding.schema import (
     Tables,
 )
 from splitbrain.table.kernels.fields import any_differs, change_field, field
+from splitbrain.table.kernels.lookups import content_after_push, effects_of_delivery
 from splitbrain.table.kernels.records import Scratch, Successors
 from splitbrain.table.kernels.sleep_sets import (
     all_units,
@@ -98,7 +99,7 @@ def apply_effect(
         to = lists[s]
         group = lists[s + 1]
         content = field(tables, out, k, channel_field(n, to))
-        new = tables.pushes[to, content, group]
+        new = content_after_push(tables, to, content, group)
         if new < 0:
             record_miss(scratch, PUSH, to, content, group)
             complete = 0
@@ -200,13 +201,12 @@ def write_arrivals(
     heads = heads_of(tables, rows, at, unit)
     place = live_at(tables, rows, at, unit)
     wanted = heads & entry(tables.live, place)
-    deliveries = place * tables.deliveries.shape[3]
     if wanted == 0:
         return k
     if tables.keeps and heads >= 0 and wanted & (wanted - 1) == 0 and wanted >> LAST_BIT == 0:
         # Only one message has an effect and the channel keeps it, so the content is not needed.
         m = lowest(wanted)
-        effects = entry(tables.deliveries, deliveries + m)
+        effects = effects_of_delivery(tables, c, i, local, m)
         if effects < 0:
             record_miss(scratch, DELIVERY, c, local, m)
         if effects > 0:
@@ -219,7 +219,7 @@ def write_arrivals(
     for e in range(lists[listed]):
         m = lists[listed + 1 + 3 * e]
         rest = lists[listed + 2 + 3 * e]
-        effects = entry(tables.deliveries, deliveries + m)
+        effects = effects_of_delivery(tables, c, i, local, m)
         if effects < 0:
             record_miss(scratch, DELIVERY, c, local, m)
         if effects > 0:

@@ -11,6 +11,7 @@ from splitbrain.table.encoding.schema import (
     Tables,
 )
 from splitbrain.table.kernels.joint_events import effects_with_components
+from splitbrain.table.kernels.lookups import effects_of_delivery
 from splitbrain.table.kernels.records import Scratch
 from splitbrain.table.kernels.worklists import add_event, record_miss
 from splitbrain.table.native.kernel import device
@@ -100,7 +101,7 @@ def add_last_copies(tables: Tables, scratch: Scratch) -> None:
         local = scratch.fields[i]
         for e in range(lists[at]):
             m = lists[at + 1 + 3 * e]
-            effects = tables.deliveries[i, local, c - i * n, m]
+            effects = effects_of_delivery(tables, c, i, local, m)
             if effects < 0:
                 record_miss(scratch, DELIVERY, c, local, m)
             add_event(scratch, effects, i, lists[loss + NEXT_WORLD], c, lists[at + 3 + 3 * e])

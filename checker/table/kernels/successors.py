@@ -4,23 +4,26 @@ from splitbrain.table.encoding.offsets import channel_field, history_field
 from splitbrain.table.encoding.schema import (
     ASSUMED,
     FOLD,
+    MEMO_CHANGE,
+    MEMO_FOLD,
     MEMO_PRUNING,
     PRUNING,
     PUSH,
     VIEW,
     WORLD,
     Tables,
-    fold_key,
+    channel_key,
     memo_get,
     memo_key,
 )
 from splitbrain.table.kernels.fields import change_field, field
 from splitbrain.table.kernels.joint_events import effects_with_components
+from splitbrain.table.kernels.lookups import content_after_push
 from splitbrain.table.kernels.records import Scratch, Successors
 from splitbrain.table.kernels.sights import are_true
 from splitbrain.table.kernels.sleep_sets import set_units
 from splitbrain.table.kernels.worklists import EVENTS, FAULT, FULL, record_miss, record_state
-from splitbrain.table.native.kernel import device, linked
+from splitbrain.table.native.kernel import device, inlined, linked
 from splitbrain.table.native.record import Int64_2D
 
 
@@ -45,31 +48,69 @@ def next_history(
         return -1
     if old == new:
         return history
-    found = memo_get(tables.combinations, fold_key(history, old, new))
+    found = memo_get(tables.combinations, memo_key(MEMO_CHANGE, old, new))
+    if found >= 0:
+        found = memo_get(tables.combinations, memo_key(MEMO_FOLD, history, found))
     if found < 0:
         record_miss(scratch, FOLD, history, old, new)
     return found
 
 
-@device
-def prune(tables: Tables, scratch: Scratch, out: Int64_2D, k: int) -> bool:
-    """Remove the dead messages from the successor out[k]. Returns False after a miss."""
-    n = tables.n
+@inlined
+def prune_channel(
+    tables: Tables, scratch: Scratch, out: Int64_2D, k: int, c: int, local: int
+) -> int:
+    """Remove the dead messages from a channel of out[k]. Returns 1 after a miss.
+
+    Args:
+        local: The local state of its receiver.
+    """
+    content = field(tables, out, k, channel_field(tables.n, c))
+    if content == 0:
+        return 0
+    live = memo_get(tables.combinations, channel_key(MEMO_PRUNING, tables.n, c, local, content))
+    if live < 0:
+        record_miss(scratch, PRUNING, c, local, content)
+        return 1
+    change_field(tables, out, k, channel_field(tables.n, c), live ^ content)
+    return 0
+
+
+@inlined
+def prune_inbox(tables: Tables, scratch: Scratch, out: Int64_2D, k: int, i: int, local: int) -> int:
+    """`prune_channel` for all channels to process i, if its local state has changed."""
+    missing = 0
+    if local != scratch.fields[i]:
+        for c in range(i * tables.n, (i + 1) * tables.n):
+            missing += prune_channel(tables, scratch, out, k, c, local)
+    return missing
+
+
+@inlined
+def prune(tables: Tables, scratch: Scratch, out: Int64_2D, k: int, i: int, effect: int) -> bool:
+    """Remove the dead messages from the successor out[k]. Returns False after a miss.
+
+    Its predecessor has none, so only new messages and those to a changed process can be dead.
+
+    Args:
+        effect: The offset in `Tables.lists` of the effect on process i that has led to it.
+    """
+    lists = tables.lists
     fields = scratch.fields
-    complete = True
-    for x in range(tables.channels):
-        c = tables.used[x]
-        content = field(tables, out, k, channel_field(n, c))
-        i = tables.target[c]
-        local = field(tables, out, k, i)
-        if content and (local != fields[i] or content != fields[channel_field(n, c)]):
-            live = memo_get(tables.combinations, memo_key(MEMO_PRUNING, local * n * n + c, content))
-            if live < 0:
-                record_miss(scratch, PRUNING, c, local, content)
-                complete = False
-            else:
-                change_field(tables, out, k, channel_field(n, c), live ^ content)
-    return complete
+    missing = 0
+    if lists[effect] >= 0:
+        missing += prune_inbox(tables, scratch, out, k, i, lists[effect])
+    for s in range(effect + 2, effect + 2 + 2 * lists[effect + 1], 2):
+        c = lists[s]
+        if c < 0:
+            missing += prune_inbox(tables, scratch, out, k, -1 - c, lists[s + 1])
+            continue
+        f = channel_field(tables.n, c)
+        receiver = tables.target[c]
+        local = field(tables, out, k, receiver)
+        if local == fields[receiver] and field(tables, out, k, f) != fields[f]:
+            missing += prune_channel(tables, scratch, out, k, c, local)
+    return missing == 0
 
 
 @linked
@@ -156,7 +197,7 @@ def write_successors(
                 if graves and tables.dead[w, tables.target[to]]:
                     continue
                 content = q if to == c else fields[channel_field(n, to)]
-                new = tables.pushes[to, content, group]
+                new = content_after_push(tables, to, content, group)
                 if new < 0:
                     record_miss(scratch, PUSH, to, content, group)
                     complete = False
@@ -170,7 +211,7 @@ def write_successors(
                         tables, out, k, history_field(n), history ^ fields[history_field(n)]
                     )
             if complete and tables.prunes:
-                complete = prune(tables, scratch, out, k)
+                complete = prune(tables, scratch, out, k, i, here - 2 - 2 * sends)
             if complete and tables.assumptions.shape[0] and events[number, 5] == FAULT:
                 complete = is_assumed(tables, scratch, rows, at) != 0
                 complete = complete and is_assumed(tables, scratch, out, k) != 0

@@ -155,6 +155,7 @@ class Workspace:
             tells_events,
             narrows_views,
             view_fields=None if whole else self._history_fields(),
+            memory=self.limits.memory,
         )
 
     def _history_fields(self) -> Fields:

@@ -37,8 +37,14 @@ class ChannelTables:
 
     def flush(self) -> None:
         """Write deferred entries. The axes must be long enough."""
+        arena = self._storage.arena
+        _, contents, groups = arena.tables.pushes.shape
         for name, value, index in self._deferred:
-            self._storage.arena.put(name, value, *index)
+            if name == "pushes" and (index[1] >= contents or index[2] >= groups):
+                c, q, g = index
+                self._storage.put_sparse(name, c, q, g, value)
+            else:
+                arena.put(name, value, *index)
         self._deferred.clear()
 
     def fill_content(self, c: int, q: int) -> None:

@@ -1,13 +1,13 @@
 """View tables: the views of local states, and the resulting histories."""
 
 from contextlib import suppress
+from itertools import count
 
 from splitbrain.errors import ModelError
 from splitbrain.semantics.calls.merged_views import Representatives
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import Fields
 from splitbrain.table.encoding import schema as a
-from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.encoding.storage import Storage
 from splitbrain.table.tabulate.interners import Interners
 from splitbrain.table.tabulate.projections import Projections
@@ -34,6 +34,7 @@ class ViewTables:
         self._projections = projections
         #: For each process, the number of local states whose views were prefetched.
         self._prefetched = [0] * interners.n
+        self._change_numbers = count()
 
     def prefetch(self) -> None:
         """Memoise the views of new local states. No table is written, so kernels may be running."""
@@ -60,11 +61,12 @@ class ViewTables:
         """Find the history after the view of a process has changed."""
         interners = self._interners
         combinations = self._storage.combinations
-        before = interners.views.items[old]
-        after = interners.views.items[new]
-        values = self._system.histories.after(interners.histories.items[history], before, after)
-        if history >> 60 - 2 * a.VIEW_BITS or max(old, new) >> a.VIEW_BITS:
-            raise TableLimitError("too many distinct histories or views for the tables")
-        key = a.fold_key(history, old, new)
-        if combinations.lookup(key) < 0:
-            combinations.insert(key, interners.histories(values))
+        change = combinations.get(a.MEMO_CHANGE, old, new)
+        if change < 0:
+            change = next(self._change_numbers)
+            combinations.put(a.MEMO_CHANGE, old, new, change)
+        if combinations.get(a.MEMO_FOLD, history, change) < 0:
+            before = interners.views.items[old]
+            after = interners.views.items[new]
+            values = self._system.histories.after(interners.histories.items[history], before, after)
+            combinations.put(a.MEMO_FOLD, history, change, interners.histories(values))
