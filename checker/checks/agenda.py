@@ -11,7 +11,6 @@ from splitbrain.checks.execution.tally import Tally
 from splitbrain.checks.plan import Groups, Plan
 from splitbrain.checks.planner import PlannedSearch, SearchSchedule, plan_searches
 from splitbrain.checks.report import Report, Seconds
-from splitbrain.search import thresholds
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SET_NETWORK
 from splitbrain.semantics.calls.beginnings import process_ids
@@ -43,10 +42,13 @@ class Purpose(StrEnum):
 
 @attrs.frozen
 class Turns:
-    """The lengths of the next turns of an ordinary search and its attempt, in the unit of `Pace`."""
+    """Where an ordinary search and its attempt have last given way, in the unit of `Pace`."""
 
-    ordinary_work: float = attrs.Factory(lambda: thresholds.WORK_BEFORE_ATTEMPT)
-    attempt_work: float = attrs.Factory(lambda: thresholds.FIRST_ATTEMPT_WORK)
+    ordinary_work: float = 0.0
+    attempt_work: float = 0.0
+    #: The `expected_growth` of each; None before the first attempt.
+    ordinary_growth: float = 1.0
+    attempt_growth: float | None = None
     #: The projected work of the whole ordinary search; None if no end is in sight.
     projected_work: float | None = None
 

@@ -29,7 +29,8 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     # A build does not count against the time limit.
     begun += plan.subject.prepare(since=begun)
     agenda = first_agenda(plan)
-    with AgendaStore(plan) as store, closing(Runner(store, progress, begun)) as runner:
+    memory = plan.request.limits.memory
+    with AgendaStore(plan) as store, closing(Runner(store, progress, begun, memory)) as runner:
         while agenda.next_job():
             agenda = store.resumed(runner.prepared(agenda))
             agenda = revised(agenda, runner.run(agenda))

@@ -157,9 +157,10 @@ def _search(plan: Plan, task: Task, corrections: Corrections) -> SearchResult:
         return SearchResult(
             Exploration(counts, stopped.reason, 0.0, {}), task.monitor(), "reference"
         )
-    task.system.assume_fields(guessed, partial(review_guess, task))
+    go_on = task.continuation and task.continuation.take()
+    task.system.assume_fields(guessed, partial(review_guess, task), is_continued=bool(go_on))
     try:
-        return with_refinements(kind_of(plan).run, plan, task)
+        return go_on() if go_on else with_refinements(kind_of(plan).run, plan, task)
     except NotApplicableError, IncompleteFieldsError:
         raise
     except Exception as error:

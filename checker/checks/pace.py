@@ -6,12 +6,12 @@ engines and any number of workers.
 
 - A plain search gives way to a reduced one once it is large, and far from its end.
 - A reduced search takes turns with an attempt on a set network. Either can be larger than the other by
-  orders of magnitude, and no early measure tells which. Each turn begins again with many times the work
-  of the last, so the repeated work is a small part of the total.
+  orders of magnitude, so the one that is expected to grow less gets more of the work. Each keeps its
+  states during the other's turn, if the memory allows (`waiting_searches.py`).
 - Random runs and episodes get a share of the work, to find deep violations (`search/side_hunt/`).
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import cache, partial
 from math import inf
 
@@ -32,7 +32,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import ECHOES, SET_NETWORK
 from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
-from splitbrain.search.side_hunt.projection import is_near_end, projected
+from splitbrain.search.side_hunt.projection import expected_growth, is_near_end, projected
 from splitbrain.search.side_hunt.schedule import SideHunt, SideWalkers, is_large_cluster
 from splitbrain.search.work import STATES_PER_UNIT, LevelMeter
 from splitbrain.semantics.stop_reason import StopReason
@@ -50,14 +50,17 @@ class Pace(Steady):
         prospects: Prospects | None = None,
         *,
         has_ended: bool = False,
+        make_room: Callable[[], None] = lambda: None,
     ) -> None:
         """
         Args:
             prospects: For a plain search that may give way to a reduced one.
             has_ended: Whether that search is resumed, and had given way at its checkpoint.
+            make_room: Called after each level.
         """
         self.turns = job.method.turns
         self._has_ended = has_ended
+        self._make_room = make_room
         self._plan = search.narrow(job.current_plan)
         self._meter = meter
         self._walkers = walkers
@@ -69,33 +72,48 @@ class Pace(Steady):
         self._others_work = meter.earlier.work - job.work
         # The turns would use up a limit on work.
         wants_turns = SET_NETWORK in request.reduce and self._work_limit is None
-        self._takes_turns = wants_turns and may_try_set_network(job.current_plan, search)
+        may_give_turn = wants_turns and may_try_set_network(job.current_plan, search)
+        self.takes_turns = bool(self.turns) and (self._is_attempt or may_give_turn)
         self._side_hunt: SideHunt | None = None
-        self._attempt_meter = LevelMeter(1)
-        self._count_parts = cache(meter.count_parts)
-        self._sampled_work = 0
+        self._turn_growth = (
+            thresholds.MAX_TURN_RATIO if request.is_stored else thresholds.TURN_GROWTH
+        )
+        #: That of the current pass, for a number of its states.
+        self._work: Callable[[int], float] = float
+        self._sampled_states = 0
         self._group_test_states = thresholds.STATES_BEFORE_GROUP_TEST
 
     def begin(self, task: Task, monitor: Monitor, state_cost: int = 1) -> Enough:
+        self._work = cache(partial(self._work_of, task, state_cost))
         self._side_hunt = self._new_side_hunt(task, monitor, state_cost)
-        return partial(self._after_level, task, state_cost, LevelMeter(state_cost))
+        return partial(self._after_level, task, LevelMeter(state_cost))
 
     def complete(self, exploration: Exploration) -> Exploration:
-        side_hunt = self._side_hunt
-        self._side_hunt = None
-        return side_hunt.complete(exploration) if side_hunt else exploration
+        return self._side_hunt.complete(exploration) if self._side_hunt else exploration
 
-    def _after_level(
-        self, task: Task, state_cost: int, levels: LevelMeter, states: int
-    ) -> StopReason | None:
+    def _work_of(self, task: Task, state_cost: int, states: int) -> float:
+        work = state_cost * states
+        parts = 0
+        if work >= thresholds.SMALL_SEARCH_WORK:
+            parts = self._meter.count_parts(min(states, thresholds.MAX_COUNTED_STATES))
+        if task.reductions:
+            work *= thresholds.REDUCED_STATE_COST
+        work += thresholds.PART_COST * parts
+        takes_echoes = ECHOES in task.reductions
+        return work * thresholds.ECHO_COST if takes_echoes else work
+
+    def _after_level(self, task: Task, levels: LevelMeter, states: int) -> StopReason | None:
+        self._make_room()
         side_hunt = self._side_hunt
         totals = self._meter.counts.totals
-        totals.append(states)
+        # A search that has waited for its turn goes on at the same level.
+        if totals[-1:] != [states]:
+            totals.append(states)
         is_spent = self._is_spent(levels, states)
         if side_hunt and (stopped := side_hunt.find_end(states)):
             return stopped
         self._test_reductions(task, states)
-        if not is_spent and self._gives_way(task, [state_cost * each for each in totals]):
+        if not is_spent and self._gives_way(task, totals):
             return None if side_hunt and side_hunt.needs_more_levels() else StopReason("large")
         # A finding of the hunt will soon end the search.
         is_ending = is_spent or (side_hunt and side_hunt.has_enough)
@@ -131,12 +149,12 @@ class Pace(Steady):
                 raise NotApplicableError(ECHOES, "they keep sending new messages")
 
     def _gives_way(self, task: Task, totals: Sequence[int]) -> bool:
-        """totals: the work of the states after each level, here and in the following methods."""
+        """totals: the number of states after each level, here and in the following methods."""
         if self._prospects:
             return self._has_ended or self.is_large(totals)
         if self._is_attempt:
             return self.ends_attempt(totals)
-        return bool(self._takes_turns and self.turns) and self.ends_ordinary(task.symmetry, totals)
+        return bool(self.takes_turns and self.turns) and self.ends_ordinary(task.symmetry, totals)
 
     def is_large(self, totals: Sequence[int]) -> bool:
         """Whether a plain search gives way to a reduced one."""
@@ -148,76 +166,93 @@ class Pace(Steady):
         return may_be_worth and self._is_worth(self._prospects.actual, totals)
 
     def _is_worth(self, prospect: Prospect, totals: Sequence[int]) -> bool:
-        work = totals[-1]
-        if prospect.min_work == inf:
+        states = totals[-1]
+        if not prospect.reduces_all:
             return False
-        if self._would_be_cut_off(work):
+        if self._would_be_cut_off(states):
             return True
-        counted = max((count for count in thresholds.COUNTED_STATES if count <= work), default=0)
-        if work >= prospect.min_work:
+        if prospect.needs_only_symmetry:
+            return states >= thresholds.SMALL_SEARCH_WORK
+        # Only a symmetry saves calls to the model, so the other reductions wait for many states.
+        if prospect.renamings > 1 and self._work(states) >= thresholds.WORK_WORTH_PASSES:
             return True
-        if thresholds.PART_COST_FOR_REDUCTIONS * self._count_parts(counted) >= prospect.min_work:
+        if states >= thresholds.WORK_WORTH_PASSES and not prospect.only_removes_messages:
             return True
         is_long = projected(totals) >= thresholds.WORK_WORTH_PASSES
-        return is_long and self._has_large_gain(prospect, work)
+        return is_long and self._has_gain(prospect, states)
 
-    def _would_be_cut_off(self, work: int) -> bool:
+    def _would_be_cut_off(self, states: int) -> bool:
         """Whether the states, which reductions can shrink, are using up a limit on work."""
         spent = self._meter.work
         if self._work_limit is None or not self._plan.request.reduces_within_work:
             return False
         if spent < thresholds.SPENT_SHARE * self._work_limit:
             return False
-        return work / STATES_PER_UNIT >= thresholds.STATES_SHARE * spent
+        return states / STATES_PER_UNIT >= thresholds.STATES_SHARE * spent
 
-    def _has_large_gain(self, prospect: Prospect, work: int) -> bool:
-        """Whether dead messages make the reductions as strong as the symmetry of many nodes."""
+    def _has_gain(self, prospect: Prospect, states: int) -> bool:
+        """Whether a sample of the states shows that the reductions would merge enough of them."""
         assert self._prospects
         state_at = self._meter.counts.state_at
-        if work < thresholds.WORK_BEFORE_SAMPLE or not (prospect.removes_messages and state_at):
+        if states < thresholds.STATES_BEFORE_SAMPLE or state_at is None:
             return False
-        if work >= 2 * self._sampled_work:
-            self._sampled_work = work
-            self._prospects.sample_gain(state_at, work)
+        if prospect.removes_messages and states >= 2 * self._sampled_states:
+            self._sampled_states = states
+            self._prospects.sample_gain(state_at, states)
         gain = self._prospects.gain * prospect.renamings
-        return work == self._sampled_work and gain >= thresholds.MANY_RENAMINGS
+        if states < thresholds.WORK_WORTH_PASSES:
+            return gain >= thresholds.MANY_RENAMINGS
+        # Only a reduced search can give way to an attempt.
+        return gain > 1 or (states == self._sampled_states and self._promises_attempt(None, states))
 
     def ends_ordinary(self, symmetry: Symmetry | None, totals: Sequence[int]) -> bool:
         """Whether a reduced search gives way to an attempt."""
-        assert self.turns
-        work = totals[-1]
-        state_at = self._meter.counts.state_at
-        is_due = work >= self.turns.ordinary_work and not is_near_end(
-            totals, thresholds.TURN_GROWTH
-        )
-        if not (is_due and state_at):
+        turns = self.turns
+        assert turns
+        states = totals[-1]
+        if states < thresholds.STATES_BEFORE_ATTEMPT or is_near_end(totals, thresholds.FAR_GROWTH):
             return False
-        whole = projected(totals)
+        work = self._work(states)
+        growth = expected_growth(totals)
+        if turns.attempt_growth is None:
+            if work < thresholds.TURN_GROWTH * turns.ordinary_work:
+                return False
+        else:
+            allowance = work * _attempt_share(growth, turns.attempt_growth)
+            if min(work / turns.ordinary_work, allowance / turns.attempt_work) < self._turn_growth:
+                return False
+        whole = work * projected(totals) / states
         self.turns = attrs.evolve(
-            self.turns, ordinary_work=2 * work, projected_work=None if whole == inf else whole
+            turns,
+            ordinary_work=work,
+            ordinary_growth=growth,
+            projected_work=None if whole == inf else whole,
         )
-        gain = message_gain(symmetry, state_at, work)
-        if work >= thresholds.LONG_WORK:
+        return turns.attempt_growth is not None or self._promises_attempt(symmetry, states)
+
+    def _promises_attempt(self, symmetry: Symmetry | None, states: int) -> bool:
+        state_at = self._meter.counts.state_at
+        gain = message_gain(symmetry, state_at, states) if state_at else 0
+        if states >= thresholds.LONG_SEARCH_STATES:
             return gain >= thresholds.GAIN_WORTH_ATTEMPT_IF_LONG
         return gain >= thresholds.GAIN_WORTH_ATTEMPT
 
     def ends_attempt(self, totals: Sequence[int]) -> bool:
-        """Whether an attempt gives way to the ordinary search, which then gets as much work."""
+        """Whether an attempt gives way to the ordinary search."""
         turns = self.turns
         assert turns
-        states = totals[-1]
-        work = STATES_PER_UNIT * self._attempt_meter.work(states, self._meter.counts.count_parts)
-        ordinary = turns.projected_work or inf
-        is_promising = is_near_end(totals, min(thresholds.TURN_GROWTH, ordinary / states))
-        has_work_left = work < turns.attempt_work and states < ordinary
-        if (is_promising or has_work_left) and len(totals) <= thresholds.MAX_ATTEMPT_LEVELS:
-            return False
-        self.turns = attrs.evolve(
-            turns,
-            ordinary_work=max(turns.ordinary_work, work),
-            attempt_work=thresholds.TURN_GROWTH * work,
+        work = self._work(totals[-1])
+        growth = expected_growth(totals)
+        allowance = max(
+            thresholds.FIRST_ATTEMPT_WORK,
+            self._turn_growth * turns.attempt_work,
+            turns.ordinary_work * _attempt_share(turns.ordinary_growth, growth),
         )
-        self._attempt_meter = LevelMeter(1)
+        growth_to_beat = (turns.projected_work or inf) / work
+        is_promising = is_near_end(totals, min(thresholds.FAR_GROWTH, growth_to_beat))
+        if (is_promising or work < allowance) and len(totals) <= thresholds.MAX_ATTEMPT_LEVELS:
+            return False
+        self.turns = attrs.evolve(turns, attempt_work=work, attempt_growth=growth)
         return True
 
     def _new_side_hunt(self, task: Task, monitor: Monitor, state_cost: int) -> SideHunt | None:
@@ -231,13 +266,10 @@ class Pace(Steady):
         # Shards exist to complete a large search.
         wants_episodes = request.episodes != "never" and not request.sharding
         if wants_episodes and episodes_apply(task.system, task.properties):
-            schedule = EpisodeSchedule(
-                self._meter.count_parts,
-                request.limits.depth,
-                cost=state_cost,
-                is_reduced=bool(task.reductions),
-                is_attempt=self._is_attempt,
-            )
+            min_work = thresholds.WORK_BEFORE_EPISODES
+            if self._is_attempt:
+                min_work = thresholds.ATTEMPT_WORK_BEFORE_EPISODES
+            schedule = EpisodeSchedule(self._work, request.limits.depth, min_work)
         return SideHunt(
             self._walkers,
             monitor,
@@ -251,3 +283,9 @@ class Pace(Steady):
 
     def _show_episodes(self) -> None:
         self._meter.show(attrs.evolve(self._meter.counts, phase="searching by episodes"))
+
+
+def _attempt_share(ordinary_growth: float, attempt_growth: float) -> float:
+    """The work of an attempt over that of the ordinary search, by their `expected_growth`."""
+    share = ordinary_growth / attempt_growth / thresholds.FAR_GROWTH
+    return min(max(share, 1 / thresholds.MAX_TURN_RATIO), thresholds.MAX_TURN_RATIO)

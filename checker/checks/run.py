@@ -1,6 +1,7 @@
 """Runs the next search of an agenda, and says how it has ended. `revision.py` decides what follows."""
 
 import gc
+from collections.abc import Callable
 from contextlib import ExitStack
 from functools import cached_property, partial
 
@@ -8,6 +9,7 @@ import attrs
 
 from splitbrain.checks.agenda import Agenda, Job, Purpose, names_of
 from splitbrain.checks.execution.tally import Meter
+from splitbrain.checks.execution.task import Continuation, Task
 from splitbrain.checks.one_search import new_task, run_search
 from splitbrain.checks.outcomes import Finished, GaveWay, Outcome, Refuted
 from splitbrain.checks.pace import Pace
@@ -19,6 +21,7 @@ from splitbrain.checks.reducing.likeness import find_groups, find_groups_in_time
 from splitbrain.checks.reducing.shortcuts import Shortcuts, WrongShortcutError
 from splitbrain.checks.report import Report
 from splitbrain.checks.stored_agenda import AgendaStore
+from splitbrain.checks.waiting_searches import WaitingSearches
 from splitbrain.search.api import Progress
 from splitbrain.search.hunt.modes import EPISODES_ONLY, HUNT_IN_MODEL, Mode
 from splitbrain.search.monitor import Verdict
@@ -33,27 +36,31 @@ from splitbrain.semantics.system import System
 class Runner:
     """Runs the searches of one check. It must be closed."""
 
-    def __init__(self, store: AgendaStore, progress: Progress | None, begun: float) -> None:
+    def __init__(
+        self, store: AgendaStore, progress: Progress | None, begun: float, memory_limit: int | None
+    ) -> None:
         """begun: the `time.monotonic` value from which the time limit counts."""
         self._store = store
         self._progress = progress
         self._begun = begun
         self._memo: _JobMemo | None = None
+        self._waiting = WaitingSearches[_Search](memory_limit)
         self._has_garbage = False
 
     def close(self) -> None:
+        self._waiting.clear()
         if self._memo:
             self._memo.stack.close()
 
     def prepared(self, agenda: Agenda) -> Agenda:
-        """If the first job has not begun, find the symmetry that it asks for."""
-        job, *later = agenda.waiting
-        if job.method.groups is not None:
-            return agenda
-        groups = job.plan.found_groups
-        if job.method.symmetry or SYMMETRY in job.method.reduce:
-            groups = find_groups_in_time(job.plan, self._begun)
-        return attrs.evolve(agenda, waiting=(job.begun(groups=names_of(groups)), *later))
+        """Let the first job continue its waiting search, or find the symmetry that it asks for."""
+        job = self._waiting.job_for(agenda)
+        if job.method.groups is None:
+            groups = job.plan.found_groups
+            if job.method.symmetry or SYMMETRY in job.method.reduce:
+                groups = find_groups_in_time(job.plan, self._begun)
+            job = job.begun(groups=names_of(groups))
+        return attrs.evolve(agenda, waiting=(job, *agenda.waiting[1:]))
 
     def run(self, agenda: Agenda) -> Outcome:
         """Run and confirm the next search of the first job."""
@@ -63,8 +70,12 @@ class Runner:
         if self._has_garbage:
             # The tables of a discarded search are in reference cycles, and count against the limit.
             gc.collect()
-        meter = Meter(agenda.tally, self._progress, agenda.is_violated)
-        search = _Search(agenda, self._store, self._memo, meter)
+        search = self._waiting.take(agenda.waiting[0])
+        if search and search.can_go_on:
+            search.begin_turn(agenda)
+        else:
+            meter = Meter(agenda.tally, self._progress, agenda.is_violated)
+            search = _Search(agenda, self._store, self._memo, meter, self._waiting.make_room)
         try:
             outcome = search.conclude(search.run(self._begun))
         except Exception as error:
@@ -73,13 +84,24 @@ class Runner:
                 raise
             outcome = search.refute(error)
         self._has_garbage = isinstance(outcome, GaveWay) or agenda.waiting[0].purpose.is_detour
+        if search.can_go_on and not isinstance(outcome, Refuted):
+            self._waiting.keep(agenda, search)
+            self._has_garbage = False
         return outcome
 
 
 class _Search:
     """The next search of an agenda's first job."""
 
-    def __init__(self, agenda: Agenda, store: AgendaStore, memo: _JobMemo, meter: Meter) -> None:
+    def __init__(
+        self,
+        agenda: Agenda,
+        store: AgendaStore,
+        memo: _JobMemo,
+        meter: Meter,
+        make_room: Callable[[], None],
+    ) -> None:
+        """make_room: see `Pace`."""
         self._agenda = agenda
         self._store = store
         self._memo = memo
@@ -94,19 +116,53 @@ class _Search:
             self._prospects = Prospects(job.current_plan, search, job.method.dropped, find)
         # A hunt does not look for the goals of `@reachable`.
         walkers = None if job.purpose is Purpose.PRECONDITIONS else memo.walkers
-        self._pace = Pace(job, search, meter, walkers, self._prospects, has_ended=store.has_gone_on)
+        self._pace = Pace(
+            job,
+            search,
+            meter,
+            walkers,
+            self._prospects,
+            has_ended=store.has_gone_on,
+            make_room=make_room,
+        )
+        self._task: Task | None = None
+        #: The `count_calls` of its system at the end of its latest turn.
+        self._calls = 0
+
+    @property
+    def can_go_on(self) -> bool:
+        """Whether it has kept its states. A call since its turn would not have tested its guesses."""
+        task = self._task
+        if not (task and task.continuation and task.continuation.go_on):
+            return False
+        return task.system.count_calls() == self._calls
+
+    def begin_turn(self, agenda: Agenda) -> None:
+        """Call this before it runs again."""
+        self._agenda = agenda
+        self._job = agenda.waiting[0]
+        self._pace.turns = self._job.method.turns
+        self._meter.is_violated = agenda.is_violated
+        self._meter.continue_pass(agenda.tally, self._job.reason)
+
+    def _new_task(self, plan: Plan, begun: float) -> Task:
+        system = self._memo.system_for(self._job, self._search, plan)
+        if self._prospects:
+            system.model_cache.keeps_calls = self._prospects.expects_reuse
+        # A checkpoint has the states of one search.
+        may_wait = self._pace.takes_turns and not plan.request.is_stored
+        return new_task(plan, system, self._search, self._meter, begun)._replace(
+            pace=self._pace,
+            replaced=self._shortcuts.replaced,
+            may_drop_symmetry=not self._job.method.symmetry,
+            continuation=Continuation() if may_wait else None,
+        )
 
     def run(self, begun: float) -> Report:
         job = self._job
         plan = self._store.storing(job, self._search.narrow(job.current_plan))
-        system = self._memo.system_for(job, self._search, plan)
-        task = new_task(plan, system, self._search, self._meter, begun)._replace(
-            pace=self._pace,
-            replaced=self._shortcuts.replaced,
-            may_drop_symmetry=not job.method.symmetry,
-        )
-        if self._prospects:
-            system.model_cache.keeps_calls = self._prospects.expects_reuse
+        task = self._task = self._task or self._new_task(plan, begun)
+        system = task.system
         merged_views = system.merged_views
         merged_views.incomplete.update(job.incomplete_fields)
         # A symmetry is verified only on the representatives.
@@ -117,6 +173,7 @@ class _Search:
         finally:
             merged_views.is_relied_on = False
             system.assume_fields({})
+            self._calls = system.count_calls()
 
     def conclude(self, report: Report) -> Outcome:
         prospects = self._prospects

@@ -67,7 +67,6 @@ def _method(position: Mapping[str, Any], of_check: Mapping[str, Any]) -> dict[st
         and {
             "ordinary_work": turns["due_states"],
             "attempt_work": _STATES_PER_UNIT * turns["attempt_work"],
-            "projected_work": turns["ordinary_size"],
         },
     }
 

@@ -10,6 +10,9 @@ from itertools import pairwise
 from math import inf
 from typing import NamedTuple
 
+from splitbrain.search import thresholds
+from splitbrain.search.side_hunt.projection import steady_growth
+
 #: A forecast needs this many levels.
 MIN_LEVELS = 6
 #: The three levels are this share of all levels apart.
@@ -37,7 +40,8 @@ def forecast(totals: Sequence[int]) -> Forecast | None:
     Args:
         totals: The number of states after each level.
     """
-    if len(totals) < MIN_LEVELS:
+    # While the levels grow fast, a slight bend of the curve would promise an end.
+    if len(totals) < MIN_LEVELS or steady_growth(totals) > thresholds.FAR_GROWTH:
         return None
     sizes = [after - before for before, after in pairwise(totals[-MIN_LEVELS:])]
     # The values of an unbounded field give levels of a constant size.

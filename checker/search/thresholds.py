@@ -7,14 +7,21 @@ so a check takes the same course on every machine and with any number of workers
 
 # Costs
 
-#: A state of a reduced search, when episodes are allotted. It is that of a fast model.
-REDUCED_STATE_COST = 3.75
-#: A state of the engine that defers replies.
-DEFERRED_STATE_COST = 100
-#: A distinct local state or history, which needs calls to the model: when reductions are weighed, and
-#: when episodes are allotted. An attempt and a limit on work use the cost in `work.py`.
-PART_COST_FOR_REDUCTIONS = 64
-PART_COST_FOR_EPISODES = 840
+#: A state of a reduced search.
+REDUCED_STATE_COST = 4
+#: A state of the engine that defers replies, in states of a reduced search.
+DEFERRED_STATE_COST = 128
+#: The factor on all work of a pass that takes echoes, whose states have many messages.
+ECHO_COST = 4
+#: A *part* is a distinct local state or history, which needs calls to the model. A limit on work uses
+#: the cost in `work.py`.
+PART_COST = 840
+#: Parts are counted in this many states at most, and not in a small search.
+MAX_COUNTED_STATES = 1 << 22
+#: A search is *small* below this work of its states.
+SMALL_SEARCH_WORK = 1 << 13
+#: A search is *far from its end* if it is projected to grow by more than this factor.
+FAR_GROWTH = 16
 #: A unit of the work of episodes.
 EPISODE_UNIT_COST = 60
 #: A call that tests a guess of `fields=`, or the computation of a new local state.
@@ -29,23 +36,13 @@ DEEP_STATES_BEFORE_TABLE_ENGINE = 20
 
 # A plain search gives way to a reduced one
 
-#: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.
+#: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain. Such a
+#: symmetry alone is used by any search that is not small.
 MANY_RENAMINGS = 24
-#: The work after which such a symmetry is used alone. Counterexamples remain shortest ones.
-WORK_BEFORE_SYMMETRY = 1 << 13
-#: The work after which it is used with the reductions of messages. Those need several passes and give
-#: longer counterexamples, so the plain search gets more time to find a shallow bug.
-WORK_BEFORE_PASSES = 1 << 18
-#: The work after which reductions are used if there are fewer renamings.
-WORK_BEFORE_WEAK_SYMMETRY = 1 << 20
-#: The work after which reductions are used if symmetry is not among them.
-WORK_WITHOUT_SYMMETRY = 1 << 21
-#: The work after which the gain of removing dead messages is first estimated.
-WORK_BEFORE_SAMPLE = 1 << 17
-#: A plain search that is projected to need less work costs less than the passes of a reduction.
+#: The states after which the gain of removing dead messages is first estimated.
+STATES_BEFORE_SAMPLE = 1 << 17
+#: A plain search with less work costs less than the passes of a reduction, and has shorter runs.
 WORK_WORTH_PASSES = 1 << 21
-#: Local states and histories are counted in the largest of these numbers of states that is reached.
-COUNTED_STATES = (1 << 14, 1 << 15)
 #: A search continues plainly while it is projected to grow by less than this factor.
 GROWTH_WORTH_REDUCTIONS = 4
 #: A limit on work would cut a search off before most of those sizes. Such a search gives way once it
@@ -55,17 +52,22 @@ STATES_SHARE = 0.5
 
 # A reduced search takes turns with an attempt on a set network
 
-#: The work of the ordinary search before its first test.
-WORK_BEFORE_ATTEMPT = 1 << 15
+#: The states of the ordinary search before its first test.
+STATES_BEFORE_ATTEMPT = 1 << 15
 #: An attempt begins if this many states, on average, differ only in their messages. Duplicates add
 #: local states, whose calls to the model cost more than a smaller gain would save.
 GAIN_WORTH_ATTEMPT = 128
-#: Beyond this much work, a smaller gain is worth that risk.
-LONG_WORK = 1 << 22
+#: Beyond this many states, a smaller gain is worth that risk.
+LONG_SEARCH_STATES = 1 << 22
 GAIN_WORTH_ATTEMPT_IF_LONG = 20
-FIRST_ATTEMPT_WORK = 1 << 20
-#: The factor between two turns. A search goes on if its next turn would probably complete it.
-TURN_GROWTH = 16
+FIRST_ATTEMPT_WORK = 1 << 22
+#: Neither search gets more than this multiple of the other's work, unless it is near its end.
+MAX_TURN_RATIO = 8
+#: A turn multiplies the work of its search by at least this factor. A search with a checkpoint begins
+#: again in each turn, so its turns grow by MAX_TURN_RATIO.
+TURN_GROWTH = 2
+#: A search keeps its states during the other's turn, while this share of the memory limit suffices.
+KEPT_MEMORY_SHARE = 0.5
 #: An attempt with more levels is counting duplicates, and its small levels would seem to be its last.
 MAX_ATTEMPT_LEVELS = 1_000
 
@@ -100,9 +102,8 @@ SHARE_OF_ORBIT = 0.25
 
 # Random runs beside a search
 
-#: A search hunts after this work, if it is projected to grow by more than the factor.
+#: A search hunts after this work of its states, while it is far from its end.
 WORK_BEFORE_WALKS = 1 << 19
-GROWTH_WORTH_WALKS = 16
 #: It then takes one step for this much work, which costs a small part of its time.
 WORK_PER_STEP = 400
 #: Beyond this many steps, they grow only with the square root of the work. Of the catalogued bugs that
@@ -123,14 +124,11 @@ GROWTH_AFTER_FINDING = 4
 
 # Episodes beside a search
 
-#: The local states of a search are not counted before its states have cost this work.
-WORK_BEFORE_COUNTING = 1 << 13
 #: Episodes begin once the search would have done this work after its next level, in about six seconds.
 WORK_BEFORE_EPISODES = 14_400_000
 #: The same in an attempt on a set network, which begins only if the ordinary search would be long.
-ATTEMPT_WORK_BEFORE_EPISODES = 1_800_000
-#: The search must be projected to grow by more than this factor. Episodes get at most the inverse
-#: share of its projected work, so they add little to a search that completes.
-GROWTH_WORTH_EPISODES = 16
-#: Otherwise they get this multiple of its work so far. Its next level takes nearly as long.
+ATTEMPT_WORK_BEFORE_EPISODES = 7_200_000
+#: They get the FAR_GROWTH-th part of its expected work, but at most this multiple of its work so far.
 EPISODES_FACTOR = 4
+#: Beyond this work, they grow only with the square root of that share.
+FULL_SHARE_EPISODE_WORK = 1 << 26

@@ -166,16 +166,31 @@ class System:
         return self.dead_messages is not None and self.dead_messages.is_refuted()
 
     def assume_fields(
-        self, guesses: Mapping[Declaration, tuple[str, ...]], review: Review | None = None
+        self,
+        guesses: Mapping[Declaration, tuple[str, ...]],
+        review: Review | None = None,
+        *,
+        is_continued: bool = False,
     ) -> None:
-        """Merge views by these fields from now on. A call that uses more raises WrongGuessError."""
+        """Merge views by these fields from now on. A call that uses more raises WrongGuessError.
+
+        Args:
+            is_continued: Whether all calls so far were made under the same guesses.
+        """
         self.merged_views.inferred = guesses
         self.merged_views.review = review
+        if is_continued:
+            return
         # An earlier result was not tested against the guess, so it cannot stand for other views.
         self.histories.forget_calls(guesses)
         for bound in self.constraints:
             if bound in guesses:
                 self.bound_results[bound].clear()
+
+    def count_calls(self) -> int:
+        """The number of memoised calls to the model and its bounds."""
+        calls = sum(len(call.results) for call in self.model_cache.all_calls())
+        return calls + sum(map(len, self.bound_results.values()))
 
     def bound_spread(self, name: str, spread: int) -> None:
         """Add the bound on the spread of epochs, under the name of its parameter."""

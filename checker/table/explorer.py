@@ -58,24 +58,38 @@ class TableExplorer:
         enough: Callable[[int], StopReason | None] | None = None,
         capacities: Capacities = NORMAL,
         earlier_tables: SystemTables | None = None,
+        may_wait: bool = False,
     ) -> None:
         """For the other arguments, see the reference `Explorer`.
 
         Args:
             earlier_tables: Those of an earlier pass of the same search.
+            may_wait: Whether to keep a search that gives way, so that `explore` can continue it.
         """
         limits = request.limits
         self.monitor = monitor
         self.counts = Counts()
         #: The tables, once the search has run.
         self.tables: SystemTables | None = None
+        self._may_wait = may_wait
+        self._waiting: TableSearch | None = None
         self._context = SearchContext(
             system, monitor, request, symmetry, progress,
             watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities, earlier_tables,
         )  # fmt: skip
 
+    @property
+    def is_waiting(self) -> bool:
+        """Whether `explore` would continue the search that has given way."""
+        return self._waiting is not None
+
     def begin(self) -> TableSearch:
-        """Create the search without running it."""
+        """Create the search, or prepare the waiting one, without running it."""
+        if search := self._waiting:
+            self._waiting = None
+            search.workspace.pool.start()
+            search.workspace.clock.restart()
+            return search
         if self._context.request.sharding:
             from splitbrain.table.shards.search import ShardedSearch
 
@@ -135,6 +149,9 @@ class TableExplorer:
         if sharded and sharded.is_detached:
             exploration = sharded.conclude(exploration)
         self.tables = search.workspace.tables
+        if self._may_wait and exploration.stopped == StopReason("large"):
+            self._waiting = search
+            return exploration
         # Break reference cycles, so that the states are freed before confirmation.
         vars(search.workspace).clear()
         vars(search).clear()

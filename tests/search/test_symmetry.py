@@ -14,7 +14,8 @@ from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.api import Exploration, Search
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reductions.symmetry import InternedPermutation, Symmetry
+from splitbrain.search.reductions.permutation import InternedPermutation
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System

@@ -4,6 +4,7 @@ By default the reference engine starts, because a small search ends before kerne
 large one restarts on the table engine, which visits states in the same order and reuses memoised calls.
 """
 
+from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from functools import partial
 from time import monotonic
@@ -42,6 +43,8 @@ class SearchResult(NamedTuple):
     passes: int = 1
     #: For the next of those passes.
     tables: SystemTables | None = None
+    #: Continues this pass, if it has given way and has kept its states.
+    go_on: Callable[[], SearchResult] | None = None
 
 
 def search(task: Task) -> SearchResult:
@@ -186,10 +189,16 @@ def _tables(task: Task, poll: Progress | None) -> SearchResult:
         watchdog=task.watchdog,
         enough=task.pace.begin(task, monitor),
         earlier_tables=task.earlier_tables,
+        may_wait=task.continuation is not None,
     )
+    return _on_tables(task, explorer, workers)
+
+
+def _on_tables(task: Task, explorer: TableExplorer, workers: int) -> SearchResult:
     exploration = _explored(task, explorer)
     tables = explorer.tables if task.needs_passes else None
-    return SearchResult(exploration, monitor, "table", workers, tables=tables)
+    go_on = partial(_on_tables, task, explorer, workers) if explorer.is_waiting else None
+    return SearchResult(exploration, explorer.monitor, "table", workers, tables=tables, go_on=go_on)
 
 
 def _explored(task: Task, explorer: ReferenceSearch | TableExplorer) -> Exploration:

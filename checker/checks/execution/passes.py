@@ -1,6 +1,6 @@
 """Repeats a reduced search until a pass confirms its assumptions, or real runs settle the check."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from functools import partial
@@ -13,7 +13,7 @@ from splitbrain.checks.execution.pass_schedule import PassSchedule
 from splitbrain.checks.execution.task import Task
 from splitbrain.errors import ModelError, NotApplicableError, SplitbrainError
 from splitbrain.search import thresholds
-from splitbrain.search.api import Exploration
+from splitbrain.search.api import Enough, Exploration
 from splitbrain.search.checkpoints.stage import Stage
 from splitbrain.search.deferred.explorer import DeferringExplorer
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
@@ -49,19 +49,35 @@ def search_in_passes(task: Task) -> SearchResult:
 
     Raises NotApplicableError if the search must be repeated without one of the reductions.
     """
+    return _next_result(task, _results(task))
+
+
+def _next_result(task: Task, results: Iterator[SearchResult]) -> SearchResult:
+    found = next(results)
+    if task.continuation and found.go_on and found.exploration.stopped == StopReason("large"):
+        task.continuation.go_on = partial(_next_result, task, results)
+    return found._replace(go_on=None)
+
+
+def _results(task: Task) -> Iterator[SearchResult]:
+    """The result of the search. If that has `go_on`, the next result is that of its next turn."""
     reduce = task.reductions
+    spread = task.system.spread
     stage = task.request.stage or Stage()
     stored = stage.stored.get(_PASS, {})
     schedule = PassSchedule(**stored.get("schedule", {}))
     dead = _begin_removal(task, stored.get("look_ahead", {})) if DEAD_MESSAGES in reduce else None
-    explorer = None
+    explorer = go_on = None
     kept: dict[str, _Decision] = {}
     seconds = compiling = 0.0
     while schedule.number <= thresholds.MAX_PASSES:
         if dead and _tests_each_level(task):
             task = task._replace(schedule=schedule)
         with stage.describing(_PASS, partial(_describe, schedule, dead)):
-            found, explorer = _one_pass(task, explorer)
+            found, explorer = (go_on(), explorer) if go_on else _one_pass(task, explorer)
+        go_on = found.go_on
+        decided = found.monitor.decided.items()
+        own_decisions = {name: why for name, why in decided if name not in found.exploration.walked}
         # A state that takes its echoes takes no other step, so a run may need more levels than steps.
         if ECHOES not in reduce and task.request.has_levels:
             task.cover(_is_about_runs, found.monitor, schedule.sound_levels)
@@ -79,7 +95,12 @@ def search_in_passes(task: Task) -> SearchResult:
         except MemoryError:
             result = _undecided(task, found, StopReason("memory"))
         if result:
-            return _with_decisions(result, kept)
+            yield _with_decisions(result, kept)
+            # The pass goes on as it was before its runs were lifted.
+            found.monitor.decided = own_decisions
+            _reduce_again(task, dead, spread)
+            seconds = compiling = 0.0
+            continue
         schedule = PassSchedule(schedule.number + 1, exploration.counts.distinct)
         stage.move_on()
         task.meter.begin_pass("the last pass left out a message that matters")
@@ -127,12 +148,18 @@ def _one_pass(
         explorer.begin_next_pass()
     else:
         explorer = _deferring_explorer(task)
+    enough = task.pace.begin(task, explorer.monitor, thresholds.DEFERRED_STATE_COST)
+    return _deferred(task, explorer, enough), explorer
+
+
+def _deferred(task: Task, explorer: DeferringExplorer, enough: Enough | None) -> SearchResult:
     monitor = explorer.monitor
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
     task.meter.counts = explorer.counts
-    enough = task.pace.begin(task, monitor, thresholds.DEFERRED_STATE_COST)
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
-    return SearchResult(task.pace.complete(exploration), monitor, "reference"), explorer
+    has_given_way = exploration.stopped == StopReason("large")
+    go_on = partial(_deferred, task, explorer, enough) if has_given_way else None
+    return SearchResult(task.pace.complete(exploration), monitor, "reference", go_on=go_on)
 
 
 def _deferring_explorer(task: Task) -> DeferringExplorer:
@@ -221,8 +248,7 @@ def _real_decisions(task: Task, found: SearchResult, routes: Routes) -> dict[str
         with suppress(NotApplicableError, SplitbrainError):
             real_run = lift(system, run) if run else routes[prop.name]()
             decisions[prop.name] = _Decision(real_run, found.monitor.decided[prop.name])
-    system.remove(dead, takes_echoes=ECHOES in task.reductions)
-    system.spread = spread
+    _reduce_again(task, dead, spread)
     return decisions
 
 
@@ -285,6 +311,11 @@ def _unreduce(task: Task) -> None:
     task.system.remove(None)
     # The messages that are kept now would exceed it.
     task.system.spread = None
+
+
+def _reduce_again(task: Task, dead: DeadMessages | None, spread: int | None) -> None:
+    task.system.remove(dead, takes_echoes=ECHOES in task.reductions)
+    task.system.spread = spread
 
 
 def _unconfirmed(task: Task, found: SearchResult, routes: Routes) -> Exploration:

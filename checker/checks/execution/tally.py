@@ -77,6 +77,15 @@ class Meter:
             self.record(pass_number=self.earlier.pass_number + 1, pass_reason=reason)
             self.is_shown = False
 
+    def continue_pass(self, tally: Tally, reason: str) -> None:
+        """Go on with the current pass after other searches. Their totals include its states."""
+        self.earlier = attrs.evolve(
+            tally,
+            states=tally.states - self.counts.distinct,
+            pass_number=tally.pass_number + 1,
+            pass_reason=reason,
+        )
+
     def count_parts(self, states: int) -> int:
         """See `Counts.count_parts`; 0 if the current pass cannot count them."""
         count_parts = self.counts.count_parts

@@ -1,7 +1,7 @@
 """A search before an engine is chosen."""
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import attrs
 
@@ -37,6 +37,20 @@ class Steady:
         return exploration
 
 
+@attrs.define
+class Continuation:
+    """Where a search in passes leaves itself when it gives way, with all its states."""
+
+    #: Searches on, and returns the next `SearchResult`.
+    go_on: Callable[[], Any] | None = None
+
+    def take(self) -> Callable[[], Any] | None:
+        """Remove `go_on` and return it, because it may be called only once."""
+        go_on = self.go_on
+        self.go_on = None
+        return go_on
+
+
 class Task(NamedTuple):
     """A search for which no engine has been chosen yet."""
 
@@ -59,6 +73,8 @@ class Task(NamedTuple):
     #: The names of the properties for which a stronger one stands in; see
     #: `checks/reducing/shortcuts.py`.
     replaced: frozenset[str] = frozenset()
+    #: None if the search will not be continued.
+    continuation: Continuation | None = None
 
     @property
     def code(self) -> str:

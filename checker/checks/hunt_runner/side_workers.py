@@ -31,8 +31,8 @@ MAX_PROCESSES = 8
 
 
 def _process_count(plan: Plan, mode: Mode) -> int:
-    """The search waits for episodes, and for the walks of a large cluster. Elsewhere half of the cores
-    keep up with it."""
+    """Episodes, and the walks of a large cluster, are most of the work. Elsewhere half of the cores
+    keep up with the search."""
     workers = plan.request.workers
     is_most_of_the_work = mode.takes_only_rounds or is_large_cluster(plan.system().ids)
     wanted = workers if is_most_of_the_work else max(workers // 2, 1)

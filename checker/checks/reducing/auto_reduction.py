@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Mapping
 from functools import cache, cached_property, partial
-from math import inf
 from typing import NamedTuple
 
 import attrs
@@ -26,13 +25,14 @@ def with_reductions(plan: Plan) -> Plan:
 class Prospect(NamedTuple):
     """What beginning again with reductions would bring."""
 
-    #: The work from which that is worth it; infinite if some property gets no further reduction.
-    min_work: float
+    #: Whether some property gets a further reduction, and whether each does.
     can_reduce: bool
+    reduces_all: bool
     removes_messages: bool
     #: Those of a symmetry that would apply to all properties.
     renamings: int
     needs_only_symmetry: bool
+    only_removes_messages: bool
 
 
 class Prospects:
@@ -93,24 +93,12 @@ def _prospect(
         renamings = 1
     further = [each.reductions - search.reductions for each in searches]
     return Prospect(
-        # The least reduced search determines the duration of the check.
-        min_work=max(_min_work(reductions, renamings) for reductions in further),
         can_reduce=any(further),
+        # The least reduced search determines the duration of the check.
+        reduces_all=all(further),
         removes_messages=all(DEAD_MESSAGES in reductions for reductions in further),
         renamings=renamings if all(SYMMETRY in reductions for reductions in further) else 1,
-        needs_only_symmetry=further == [{SYMMETRY}] and renamings >= thresholds.MANY_RENAMINGS,
-    )
-
-
-def _min_work(reductions: frozenset[str], renamings: int) -> float:
-    if not reductions:
-        return inf
-    if SYMMETRY not in reductions:
-        return thresholds.WORK_WITHOUT_SYMMETRY
-    if renamings < thresholds.MANY_RENAMINGS:
-        return thresholds.WORK_BEFORE_WEAK_SYMMETRY
-    return (
-        thresholds.WORK_BEFORE_SYMMETRY
-        if reductions == {SYMMETRY}
-        else thresholds.WORK_BEFORE_PASSES
+        needs_only_symmetry=renamings >= thresholds.MANY_RENAMINGS
+        and all(reductions == {SYMMETRY} for reductions in further),
+        only_removes_messages=all(reductions == {DEAD_MESSAGES} for reductions in further),
     )

@@ -8,7 +8,8 @@ from typing import Any
 
 from splitbrain.search.deferred.cells import Cells, Key, Leg, bits
 from splitbrain.search.memo import Memo
-from splitbrain.search.reductions.symmetry import InternedPermutation, Symmetry
+from splitbrain.search.reductions.permutation import InternedPermutation
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.spec.values import rename
 
 Table = Memo[int, int]

@@ -65,6 +65,8 @@ class DeferringExplorer:
         self._renamed: set[Key] = set()
         self.counts = Counts()
         self._parents: dict[Key, Key | None] = {}
+        #: The next states to expand, if `enough` has ended the pass.
+        self._waiting: list[Key] = []
         #: For each decided property, the stored state that decides it.
         self._deciding: dict[Property, Key] = {}
         #: Whether the pass has removed a message wrongly, so that it only prepares the next one.
@@ -85,7 +87,7 @@ class DeferringExplorer:
     def explore(
         self, watchdog: Watchdog, progress: Progress | None, enough: Enough | None
     ) -> Exploration:
-        """Search. The result has no runs: see `route_to`."""
+        """Search, or go on from where `enough` has ended. The result has no runs: see `route_to`."""
         begun = monotonic()
         self.counts.state_at = self._state_at
         try:
@@ -110,7 +112,7 @@ class DeferringExplorer:
         renamed = self._renamed
         for initial in self._system.initial_states():
             parents[self._canonical(self._cells.encode(initial))] = None
-        level = list(parents)
+        level = self._waiting or list(parents)
         limit = self._request.limits.states
         most_states = inf if limit is None else limit
         has_decided = False
@@ -151,6 +153,7 @@ class DeferringExplorer:
             level = following
             counts.depth += 1
             if enough and (stopped := enough(len(parents))):
+                self._waiting = level
                 return stopped
             dead = self._system.dead_messages
             if dead and len(parents) > thresholds.STATES_BEFORE_SURVEY and not self._is_refuted:

@@ -9,20 +9,22 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from itertools import chain, islice
 from math import factorial, floor, log2, prod
-from operator import is_
 from typing import Any, TypeVar
 
 from splitbrain.errors import ModelError, UnsoundError
+from splitbrain.host.undo import pause_garbage_collection, restoring
+from splitbrain.search.determinism import holds
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.orbits import Orbits
-from splitbrain.semantics.calls.invoke import NOTHING, Effect, place
+from splitbrain.search.reductions.permutation import InternedPermutation, NumberedArguments
+from splitbrain.semantics.calls.invoke import NOTHING, place
 from splitbrain.semantics.calls.memoised_call import MemoisedCall, Record
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.claims.majority import declared_voters
 from splitbrain.spec.properties import Property
-from splitbrain.spec.protocol import Cluster, Envelope
-from splitbrain.spec.values import PLAIN, Id, Renaming, rename, same, value_type
+from splitbrain.spec.protocol import Cluster
+from splitbrain.spec.values import Id, Renaming, rename, same
 
 V = TypeVar("V")
 
@@ -100,6 +102,7 @@ class Symmetry:
     def _key_of_lowered(self, state: ClusterState) -> tuple[Any, ...]:
         return self.orbits.key(self.system.model_cache.shifts.lowered(state))
 
+    @restoring
     def verify(
         self,
         monitor: Monitor,
@@ -115,6 +118,8 @@ class Symmetry:
         exhaustive: False verifies only a sample. Returns the share of the calls that was verified.
         """
         system = self.system
+        # Nearly all new objects stay alive, so collections would only traverse the heap.
+        pause_garbage_collection()
         for call in system.model_cache.calls:
             if call.is_start:
                 self._verify_start(call)
@@ -138,15 +143,7 @@ class Symmetry:
                     (*evaluated, *monitor.properties, *system.folds), views, by
                 )
         for prop, results in evaluated.items():
-            kind = "bound" if prop in system.bounds else "property"
-            if prop in system.assumptions:
-                kind = "assumption"
-            evaluate = monitor.evaluate_instance if kind == "property" else system.is_within_bound
-            for args, result in agenda.counted(_growing(results)):
-                for by in self.renamings:
-                    renamed = evaluate(prop, *self._renamed_arguments(prop, args, by))
-                    if (renamed is True) != (result is True):
-                        self._refuse(f"{kind} {prop.name}, on {list(args)},", by.names)
+            self._verify_property(monitor, prop, results, agenda)
         if exhaustive or not agenda.total:
             return 1.0
         # Rounded, because workers evaluate a varying number of calls ahead of time.
@@ -250,19 +247,29 @@ class Symmetry:
         changes = any(effect.local is not local for effect in result)
         return changes and not self.system.model_cache.within_limit(handler, local)
 
-    def _renamed_arguments(
-        self, prop: Property, args: tuple[Any, ...], by: InternedPermutation
-    ) -> Iterator[Any]:
-        """A property's arguments under a renaming of the processes."""
-        images = [
-            by.in_place(views) if prop.over == "cluster" else tuple(map(by, views))
-            for views in args[: prop.views]
-        ]
-        merged_views = self.system.merged_views
-        yield from merged_views.merged(prop, images) if merged_views.fields(prop) else images
-        yield from map(by, args[prop.views : prop.views + prop.histories])
-        for word, value in zip(prop.words, args[prop.views + prop.histories :], strict=True):
-            yield self.system.network.put((), map(by, value)) if word == "messages" else by(value)
+    def _verify_property(
+        self, monitor: Monitor, prop: Property, results: dict[Any, Any], agenda: _Agenda
+    ) -> None:
+        """Verify the calls of a property or bound, and all their renamings."""
+        system = self.system
+        arguments = NumberedArguments(system, prop)
+        sample = islice(results.items(), agenda.most)
+        known = {arguments.numbers(args): result is True for args, result in sample}
+        waiting = [*known]
+        renamers = [(by, arguments.renamer(by)) for by in self.renamings] if known else []
+        for numbers in agenda.counted(waiting):
+            for by, renamed in renamers:
+                image = renamed(numbers)
+                there = known.get(image)
+                if there is None:
+                    there = known[image] = holds(system, monitor, prop, *arguments.values(image))
+                    waiting.append(image)
+                    agenda.unrecorded += 1
+                if there is not known[numbers]:
+                    kind = "bound" if prop in system.bounds else "property"
+                    if prop in system.assumptions:
+                        kind = "assumption"
+                    self._refuse(f"{kind} {prop.name}, on {arguments.values(numbers)},", by.names)
 
     def _refuse_beyond_limit(self, call: MemoisedCall) -> None:
         raise UnsoundError(
@@ -292,7 +299,7 @@ class _Agenda:
             most: The limit on the calls of each.
         """
         self._tables = tables
-        self._most = most
+        self.most = most
         self._progress = progress
         self.verified = 0
         #: The renamed calls so far that are in none of the tables.
@@ -305,7 +312,7 @@ class _Agenda:
 
     def counted(self, calls: Iterable[V]) -> Iterator[V]:
         """Calls of one function."""
-        for call in islice(calls, self._most):
+        for call in islice(calls, self.most):
             yield call
             self.verified += 1
             if self._progress and not self.verified % CALLS_PER_REPORT:
@@ -320,77 +327,6 @@ def _growing[K, V](results: dict[K, V]) -> Iterator[tuple[K, V]]:
         yield from more
 
 
-class InternedPermutation:
-    """A renaming of processes, memoised for interned values."""
-
-    def __init__(self, system: System, names: Renaming) -> None:
-        self.names = names
-        self._value = system.model_cache.value
-        self._swap = all(names.get(image, image) == id for id, image in names.items())
-        self._done: dict[int, tuple[Any, Any]] = {}
-        #: The `id()` of each renamed value, and of its image.
-        self.image: dict[int, int] = {}
-        ids = system.model_cache.ids
-        origins = {names.get(id, id): at for at, id in enumerate(ids)}
-        self._origins = [origins[id] for id in ids]
-
-    def __call__(self, value: Any) -> Any:
-        """The value, interned, with its processes renamed."""
-        found = self._done.get(id(value))
-        if found is not None:
-            return found[1]
-        image = self._value(self._renamed(value))
-        self._keep(value, image)
-        if self._swap:
-            # Renaming twice restores the original.
-            self._keep(image, self._value(value))
-        return image
-
-    def _renamed(self, value: Any) -> Any:
-        """Rename through the memo, because a new state shares most parts with an old one."""
-        _, parts, build = value_type(value.__class__)
-        if parts is None:
-            return rename(value, self.names)
-        old = [*parts(value)]
-        new = [part if part.__class__ in PLAIN else self(part) for part in old]
-        return value if all(map(is_, old, new)) else build(new)
-
-    def _keep(self, value: Any, image: Any) -> None:
-        # The value is retained to keep its id in use.
-        self._done[id(value)] = (value, image)
-        self.image[id(value)] = id(image)
-
-    def in_place(self, views: tuple[Any, ...]) -> tuple[Any, ...]:
-        """The renamed views, each at the index of its renamed process."""
-        shared = views[len(self._origins) :]
-        return (*[self(views[at]) for at in self._origins], *map(self, shared))
-
-    def commutes(self, word: Any, given: Any) -> bool:
-        """Whether renaming a result gives the result for the renamed arguments. Effects must be the
-        same, with sends in an order that does not depend on ids."""
-        if word is NOTHING or isinstance(word, bool):
-            return word is given
-        if not isinstance(word, tuple) or word[0].__class__ is not Effect:
-            return same(self(word), given)
-        if len(word) == 1 == len(given):
-            return self._same(word[0], given[0])
-        return len(word) == len(given) and all(
-            any(self._same(effect, other) for other in given) for effect in word
-        )
-
-    def _same(self, effect: Effect, there: Effect) -> bool:
-        """Whether one effect, renamed, is the other."""
-        if self(effect.local) is not there.local:
-            return False
-        if effect.others or there.others:
-            # They are ordered by id. Each local state is interned, and names its process.
-            others = {id(self(local)) for _, local in effect.others}
-            if others != {id(local) for _, local in there.others}:
-                return False
-        sends = tuple(map(self, effect.sends))
-        return (tuple(sorted(sends, key=_destination)) if sends[1:] else sends) == there.sends
-
-
 def _unordered(alternatives: Iterable[Any]) -> frozenset[Any]:
     """Local states or clusters, without their order and that of processes, which renaming changes."""
     return frozenset(
@@ -399,10 +335,6 @@ def _unordered(alternatives: Iterable[Any]) -> frozenset[Any]:
         else each
         for each in alternatives
     )
-
-
-def _destination(envelope: Envelope) -> Id:
-    return envelope.dst
 
 
 def _generators(

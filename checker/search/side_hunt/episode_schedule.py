@@ -5,61 +5,44 @@ and its shortest counterexample. The work of the search is in the unit of `searc
 """
 
 from collections.abc import Callable, Sequence
+from math import sqrt
+
+import attrs
 
 from splitbrain.search import thresholds
-from splitbrain.search.side_hunt.projection import is_in_tail, projected
+from splitbrain.search.side_hunt.projection import expected_growth
 
 
+@attrs.frozen
 class EpisodeSchedule:
-    """Call `work_due` after each level."""
+    """Its results are totals in the unit of `work.py`, or 0 if episodes should not run.
 
-    def __init__(
-        self,
-        count_parts: Callable[[int], int],
-        max_depth: int | None,
-        *,
-        cost: int,
-        is_reduced: bool,
-        is_attempt: bool = False,
-    ) -> None:
-        """
-        Args:
-            count_parts: See `Counts`.
-            cost: Of one state, relative to the compiled search.
-        """
-        self._count_parts = count_parts
-        self._max_depth = max_depth
-        self._state_cost = cost * (thresholds.REDUCED_STATE_COST if is_reduced else 1)
-        self._min_states = thresholds.WORK_BEFORE_COUNTING / cost
-        self._min_work = thresholds.WORK_BEFORE_EPISODES
-        if is_attempt:
-            self._min_work = thresholds.ATTEMPT_WORK_BEFORE_EPISODES
-        #: The latest number of states, with their work.
-        self._latest = 0, 0.0
+    The argument `totals` has the number of states after each level.
+    """
+
+    #: The work of the search for a number of its states.
+    work_of: Callable[[int], float]
+    max_depth: int | None
+    #: The work that the search must reach in its next level.
+    min_work: float
 
     def work_due(self, totals: Sequence[int]) -> int:
-        """The total work of the episodes by now, in the unit of `work.py`; 0 if they should not run.
+        """The work of the episodes by now."""
+        return self._allowance(totals, levels_ahead=0)
 
-        Args:
-            totals: The number of states after each level.
-        """
-        states = totals[-1]
-        if len(totals) < 2 or states < self._min_states or is_in_tail(totals):
-            return 0
-        levels = None if self._max_depth is None else self._max_depth - len(totals)
-        growth = projected(totals, levels) / states
-        if growth <= thresholds.GROWTH_WORTH_EPISODES:
-            return 0
-        previous_work = self._work(totals[-2])
-        work = self._work(states)
-        next_work = work * work / previous_work
-        if next_work < self._min_work:
-            return 0
-        factor = min(thresholds.EPISODES_FACTOR, growth / thresholds.GROWTH_WORTH_EPISODES)
-        return int(work * factor / thresholds.EPISODE_UNIT_COST)
+    def work_ahead(self, totals: Sequence[int]) -> int:
+        """The work that will be due after the next level, if the search keeps its growth."""
+        return self._allowance(totals, levels_ahead=1)
 
-    def _work(self, states: int) -> float:
-        if self._latest[0] != states:
-            calls = thresholds.PART_COST_FOR_EPISODES * self._count_parts(states)
-            self._latest = states, self._state_cost * states + calls
-        return self._latest[1]
+    def _allowance(self, totals: Sequence[int], levels_ahead: int) -> int:
+        levels = None if self.max_depth is None else self.max_depth - len(totals)
+        share = expected_growth(totals, levels) / thresholds.FAR_GROWTH
+        if share <= 1:
+            return 0
+        ratio = self.work_of(totals[-1]) / self.work_of(totals[-2])
+        work = self.work_of(totals[-1]) * ratio**levels_ahead
+        if work * ratio < self.min_work:
+            return 0
+        full_share = work * min(share, thresholds.EPISODES_FACTOR)
+        falling_share = sqrt(full_share * thresholds.FULL_SHARE_EPISODE_WORK)
+        return int(min(full_share, falling_share) / thresholds.EPISODE_UNIT_COST)

@@ -8,6 +8,8 @@ from math import inf
 HORIZON_LEVELS = 100
 #: A search is in its tail while a level is smaller than this share of the mean level.
 TAIL_SHARE = 0.5
+#: For at most this many levels, a search is expected to keep its growth.
+STEADY_LEVELS = 8
 
 
 def projected(totals: Sequence[int], levels: int | None = None) -> float:
@@ -48,3 +50,20 @@ def is_in_tail(totals: Sequence[int]) -> bool:
 def is_near_end(totals: Sequence[int], growth: float) -> bool:
     """Whether a search will probably grow by less than this factor."""
     return is_in_tail(totals) or projected(totals) < growth * totals[-1]
+
+
+def steady_growth(totals: Sequence[int]) -> float:
+    """The growth of a search that keeps its latest rate for half as many levels again, up to a bound.
+
+    Unlike a projection, this is always finite, and hardly changes with the size of a single level.
+    """
+    if len(totals) < 2:
+        return 1.0
+    return float((totals[-1] / totals[-2]) ** min(len(totals) / 2, STEADY_LEVELS))
+
+
+def expected_growth(totals: Sequence[int], levels: int | None = None) -> float:
+    """A cautious estimate of the factor by which a search will still grow. See `projected`."""
+    if is_in_tail(totals):
+        return 1.0
+    return min(steady_growth(totals), projected(totals, levels) / totals[-1])

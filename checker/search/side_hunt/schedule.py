@@ -3,9 +3,10 @@
 In a scope too large to complete, a walk may quickly reach a violation at a depth that the search
 never does. A `SideHunt` therefore allows some walks after each level, and more in a large cluster.
 After a finding the search continues for a while, because its own counterexample would be a shortest
-one. A search that is long, and far from its end, also pauses for rounds of episodes, which
-`episode_schedule.py` allots. The schedule counts states and steps, never time, so the result is the
-same on every machine and with any number of workers.
+one. A search that is long, and far from its end, also gets rounds of episodes, which
+`episode_schedule.py` allots. Other processes take them during the level before they are due. The
+schedule counts states and steps, never time, so the result is the same on every machine and with any
+number of workers.
 """
 
 from collections import Counter
@@ -110,7 +111,9 @@ class SideHunt:
     def find_end(self, distinct: int) -> StopReason | None:
         """Return why the search may end after a level, with this many states visited."""
         self._catch_up()
-        self._totals.append(distinct)
+        # A search that has waited for its turn goes on at the same level.
+        if self._totals[-1:] != [distinct]:
+            self._totals.append(distinct)
         size = projected(self._totals)
         work = distinct * self._cost
         decided = frozenset(self._monitor.decided)
@@ -122,7 +125,7 @@ class SideHunt:
         steps = steps_due(work)
         if self._is_hopeless and distinct >= thresholds.EARLY_STATES:
             steps += min(distinct, thresholds.EARLY_STEPS)
-        if not steps or size <= thresholds.GROWTH_WORTH_WALKS * distinct:
+        if not steps or size <= thresholds.FAR_GROWTH * distinct:
             return None
         self._due = _Allowance(self._walker, steps, distinct, decided)
         # A finding never ends the search before the next level is complete, so that may begin.
@@ -131,9 +134,17 @@ class SideHunt:
 
     def search_by_episodes(self) -> StopReason | None:
         """Call this after `find_end`, if the search would go on. Returns why it need not."""
-        work = self._schedule.work_due(self._totals) if self._schedule else 0
-        if not work:
+        if self._schedule is None:
             return None
+        work = self._schedule.work_due(self._totals)
+        stopped = self._take_episodes(work) if work else None
+        walker = self._episode_walker
+        if walker and walker.has_helpers and not (stopped or self._enough):
+            # Rounds that are taken during the next level count only once they are due.
+            walker.delegate(self._schedule.work_ahead(self._totals))
+        return stopped
+
+    def _take_episodes(self, work: int) -> StopReason | None:
         self._catch_up()
         if self._enough:
             return None

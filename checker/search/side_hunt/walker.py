@@ -25,8 +25,6 @@ if TYPE_CHECKING:
 SEED = 0
 #: This process takes the first walks, which show how long the others will take.
 OWN_WALKS = 8
-#: The same for rounds of episodes, each of which takes about a second.
-OWN_ROUNDS = 1
 #: Other processes start once the walks that are due would take this long in all.
 ALONE_SECONDS = 1.5
 
@@ -83,16 +81,26 @@ class SideWalker:
 
         return Hunter(self._new_system, [*self._wanted.values()], SEED, self._depth, self._mode)
 
+    @property
+    def has_helpers(self) -> bool:
+        """Whether other processes may take its walks."""
+        return self._start_helpers is not None
+
     def delegate(self, effort: int) -> bool:
         """Let other processes walk until about this total, if that pays. Returns whether they do."""
-        own_walks = OWN_ROUNDS if self._mode.takes_only_rounds else OWN_WALKS
-        if self._start_helpers is None or self._walks < own_walks:
+        if self._start_helpers is None or effort <= self.effort:
             return False
-        if self._helpers is None:
-            if self._own_seconds * effort / self.effort < ALONE_SECONDS:
-                return False
-            self._helpers = self._start_helpers()
-        self._helpers.order(range(self._walks, ceil(self._walks * effort / self.effort)))
+        if self._mode.takes_only_rounds:
+            # Each round takes about a second.
+            walks = effort / self._mode.round_work
+        elif self._walks < OWN_WALKS:
+            return False
+        elif self._helpers or self._own_seconds * effort / self.effort >= ALONE_SECONDS:
+            walks = self._walks * effort / self.effort
+        else:
+            return False
+        self._helpers = self._helpers or self._start_helpers()
+        self._helpers.order(range(self._walks, ceil(walks)))
         return True
 
     def walk(self, watchdog: Watchdog) -> None:

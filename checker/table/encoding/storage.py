@@ -143,7 +143,9 @@ class Storage:
             or tables.polls is not polls
             or tables.sparse is not sparse
         ):
-            arena.update(lists=lists, combinations=combinations, sights=sights, polls=polls, sparse=sparse)
+            arena.update(
+                lists=lists, combinations=combinations, sights=sights, polls=polls, sparse=sparse
+            )
         if arena.tables is not self._located:
             self._located = arena.tables
             locate_units(arena.tables)

@@ -68,7 +68,10 @@ class TableBreadthFirst:
         return self.workspace.run_finder.run_to(self.head) if self.level_end else ()
 
     def exhaust(self) -> StopReason | None:
-        """Run the search. Returns the reason for stopping, or None if it is complete."""
+        """Run the search. Returns the reason for stopping, or None if it is complete.
+
+        If `enough` has ended a search without a checkpoint, another call goes on from there.
+        """
         policy = self.workspace.request.checkpoints
         if policy is not None:
             # Imported late: most searches neither read nor write checkpoints.
@@ -91,7 +94,7 @@ class TableBreadthFirst:
             self.head, self.level, self.level_end = (place[name] for name in PLACE)
             if self._needs_all_evaluations:
                 self._repeat_evaluations(self.head)
-        else:
+        elif not self.level_end:
             self._enter_initial()
         self.expansion.sleep_sets.begin_level(self.head, self.level_end)
         try:

@@ -27,6 +27,10 @@ class SearchClock:
     def seconds(self) -> float:
         return monotonic() - self._begun
 
+    def restart(self) -> None:
+        """Count from now on."""
+        self._begun = monotonic()
+
     def add_elapsed(self, seconds: float) -> None:
         """Add the time that the search took before it was resumed."""
         self._begun -= seconds

@@ -21,8 +21,12 @@ class WorkerPool:
     def __init__(self, workers: int) -> None:
         """workers: the number of threads, including the calling one."""
         self.workers = workers
-        self._calls: list[SimpleQueue[Any]] = [SimpleQueue() for _ in range(workers - 1)]
-        self._results: list[SimpleQueue[Any]] = [SimpleQueue() for _ in range(workers - 1)]
+        self.start()
+
+    def start(self) -> None:
+        """Start the threads, also after `close`."""
+        self._calls: list[SimpleQueue[Any]] = [SimpleQueue() for _ in range(self.workers - 1)]
+        self._results: list[SimpleQueue[Any]] = [SimpleQueue() for _ in range(self.workers - 1)]
         self._threads: list[int] = []
         try:
             for calls, results in zip(self._calls, self._results, strict=True):

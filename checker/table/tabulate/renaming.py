@@ -9,7 +9,8 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Any
 
-from splitbrain.search.reductions.symmetry import InternedPermutation, Symmetry
+from splitbrain.search.reductions.permutation import InternedPermutation
+from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.spec.values import rename
 from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.storage import Storage
