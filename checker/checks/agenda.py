@@ -46,7 +46,7 @@ class Turns:
 
     ordinary_work: float = 0.0
     attempt_work: float = 0.0
-    #: The `expected_growth` of each; None before the first attempt.
+    #: The `steady_growth` of each; None before the first attempt.
     ordinary_growth: float = 1.0
     attempt_growth: float | None = None
     #: The projected work of the whole ordinary search; None if no end is in sight.

@@ -32,7 +32,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.symmetry import Symmetry
 from splitbrain.search.request import ECHOES, SET_NETWORK
 from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
-from splitbrain.search.side_hunt.projection import expected_growth, is_near_end, projected
+from splitbrain.search.side_hunt.projection import is_near_end, projected, steady_growth
 from splitbrain.search.side_hunt.schedule import SideHunt, SideWalkers, is_large_cluster
 from splitbrain.search.work import STATES_PER_UNIT, LevelMeter
 from splitbrain.semantics.stop_reason import StopReason
@@ -113,16 +113,26 @@ class Pace(Steady):
         if side_hunt and (stopped := side_hunt.find_end(states)):
             return stopped
         self._test_reductions(task, states)
-        if not is_spent and self._gives_way(task, totals):
+        if self._prospects and not is_spent and (self._has_ended or self.is_large(totals)):
             return None if side_hunt and side_hunt.needs_more_levels() else StopReason("large")
         # A finding of the hunt will soon end the search.
         is_ending = is_spent or (side_hunt and side_hunt.has_enough)
         dead = task.system.dead_messages
         if not is_ending and dead and task.schedule and task.schedule.is_refuted(dead, totals):
             return StopReason("refuted")
-        if side_hunt and (stopped := side_hunt.search_by_episodes()):
+        if side_hunt and self._wants_episodes and (stopped := side_hunt.search_by_episodes()):
             return stopped
-        return StopReason("states", states) if is_spent else None
+        if is_spent:
+            return StopReason("states", states)
+        if self._ends_turn(task, totals) and not (side_hunt and side_hunt.needs_more_levels()):
+            return StopReason("large")
+        return None
+
+    @property
+    def _wants_episodes(self) -> bool:
+        """They get no work while the attempt, which is waiting, is expected to end."""
+        growth = self.turns and self.turns.attempt_growth
+        return self._is_attempt or not growth or growth > thresholds.FAR_GROWTH
 
     def _is_spent(self, levels: LevelMeter, states: int) -> bool:
         """Whether the job has reached its limit on work."""
@@ -148,13 +158,13 @@ class Pace(Steady):
             if len(latest.flight) > thresholds.MAX_ECHOED_MESSAGES:
                 raise NotApplicableError(ECHOES, "they keep sending new messages")
 
-    def _gives_way(self, task: Task, totals: Sequence[int]) -> bool:
+    def _ends_turn(self, task: Task, totals: Sequence[int]) -> bool:
         """totals: the number of states after each level, here and in the following methods."""
-        if self._prospects:
-            return self._has_ended or self.is_large(totals)
+        if not (self.takes_turns and self.turns):
+            return False
         if self._is_attempt:
             return self.ends_attempt(totals)
-        return bool(self.takes_turns and self.turns) and self.ends_ordinary(task.symmetry, totals)
+        return self.ends_ordinary(task.symmetry, totals)
 
     def is_large(self, totals: Sequence[int]) -> bool:
         """Whether a plain search gives way to a reduced one."""
@@ -213,7 +223,7 @@ class Pace(Steady):
         if states < thresholds.STATES_BEFORE_ATTEMPT or is_near_end(totals, thresholds.FAR_GROWTH):
             return False
         work = self._work(states)
-        growth = expected_growth(totals)
+        growth = steady_growth(totals)
         if turns.attempt_growth is None:
             if work < thresholds.TURN_GROWTH * turns.ordinary_work:
                 return False
@@ -242,7 +252,7 @@ class Pace(Steady):
         turns = self.turns
         assert turns
         work = self._work(totals[-1])
-        growth = expected_growth(totals)
+        growth = steady_growth(totals)
         allowance = max(
             thresholds.FIRST_ATTEMPT_WORK,
             self._turn_growth * turns.attempt_work,
@@ -286,6 +296,6 @@ class Pace(Steady):
 
 
 def _attempt_share(ordinary_growth: float, attempt_growth: float) -> float:
-    """The work of an attempt over that of the ordinary search, by their `expected_growth`."""
+    """The work of an attempt over that of the ordinary search, by their `steady_growth`."""
     share = ordinary_growth / attempt_growth / thresholds.FAR_GROWTH
     return min(max(share, 1 / thresholds.MAX_TURN_RATIO), thresholds.MAX_TURN_RATIO)

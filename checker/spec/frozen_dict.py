@@ -12,6 +12,11 @@ V = TypeVar("V")
 T = TypeVar("T")
 
 
+def _sorted(pairs: Iterable[tuple[K, V]]) -> list[tuple[K, V]]:
+    """Equal mappings are one state, so they must iterate alike."""
+    return sorted(pairs, key=lambda pair: order_key(pair[0]))
+
+
 @final
 class FrozenDict(immutabledict[K, V]):
     """An immutable `dict` for states and messages. It takes the same arguments as `dict`.
@@ -42,11 +47,31 @@ class FrozenDict(immutabledict[K, V]):
     ) -> FrozenDict[str, V]: ...
 
     def __new__(cls, /, *args: Any, **named: Any) -> FrozenDict[Any, Any]:
-        # Equal mappings are one state, so they must iterate alike.
-        pairs = sorted(dict(*args, **named).items(), key=lambda pair: order_key(pair[0]))
+        return cls._of(_sorted(dict(*args, **named).items()))
+
+    @classmethod
+    def _of(cls, pairs: Iterable[tuple[K, V]]) -> Self:
+        """pairs: in the order of their keys."""
+        pairs = tuple(pairs)
         mapping = cast(Self, super().__new__(cls, pairs))
-        mapping._pairs = tuple(pairs)
+        mapping._pairs = pairs
         return mapping
+
+    def _with(self, items: Iterable[tuple[K, V]]) -> Self:
+        """The copy shares the other pairs, which the engines then recognise by their identity."""
+        pairs = dict(zip(self._dict, self._pairs, strict=True))
+        for key, value in items:
+            pairs[key] = (pairs[key][0] if key in pairs else key), value
+        has_new_keys = len(pairs) > len(self._pairs)
+        return self._of(_sorted(pairs.values()) if has_new_keys else pairs.values())
+
+    def set(self, key: K, value: V) -> Self:
+        return self._with([(key, value)])
+
+    def delete(self, key: K) -> Self:
+        pairs = dict(zip(self._dict, self._pairs, strict=True))
+        del pairs[key]
+        return self._of(pairs.values())
 
     @overload
     def get(self, key: K, /) -> V | None: ...
@@ -62,7 +87,9 @@ class FrozenDict(immutabledict[K, V]):
         return self._dict.get(key, default)
 
     def __or__(self, other: Mapping[K, V]) -> Self:
-        return cast(Self, super().__or__(other))
+        if not isinstance(other, dict | immutabledict):
+            return NotImplemented
+        return self._with(other.items())
 
     def __ior__(self, other: Mapping[K, V]) -> Self:
         return self.__or__(other)
@@ -74,11 +101,7 @@ class FrozenDict(immutabledict[K, V]):
     if TYPE_CHECKING:
         # The inherited methods return this class, but their annotations name the base class.
 
-        def set(self, key: K, value: V) -> Self: ...
-
         def discard(self, key: K) -> Self: ...
-
-        def delete(self, key: K) -> Self: ...
 
         def copy(self) -> Self: ...
 

@@ -39,11 +39,12 @@ class InternedPermutation:
         found = self._done.get(id(value))
         if found is not None:
             return found[1]
-        image = self._value(self._renamed(value))
+        renamed = self._renamed(value)
+        image = self._value(renamed)
         self._keep(value, image)
         if self._swap:
             # Renaming twice restores the original.
-            self._keep(image, self._value(value))
+            self._keep(image, image if renamed is value else self._value(value))
         return image
 
     def _renamed(self, value: Any) -> Any:

@@ -39,7 +39,8 @@ class EpisodeSchedule:
         share = expected_growth(totals, levels) / thresholds.FAR_GROWTH
         if share <= 1:
             return 0
-        ratio = self.work_of(totals[-1]) / self.work_of(totals[-2])
+        # The work of a small search omits its parts, and would make the next level seem too large.
+        ratio = min(self.work_of(totals[-1]) / self.work_of(totals[-2]), totals[-1] / totals[-2])
         work = self.work_of(totals[-1]) * ratio**levels_ahead
         if work * ratio < self.min_work:
             return 0

@@ -253,7 +253,11 @@ class ModelCache:
     def guard(self, handler: Handler, local: Any) -> bool:
         """Whether the process has the role of the handler, and `when` lets it fire."""
         asked = self._guards.get(handler.name)
-        return asked is None or asked(local)
+        # The states of other roles would be most of the calls that are recorded and confirmed.
+        return asked is None or (self._has_role(handler, local) and asked(local))
+
+    def _has_role(self, handler: Handler, local: Any) -> bool:
+        return self.dispatch.has_role(type(memory(local)), handler)
 
     def within_limit(self, handler: Handler, local: Any) -> bool:
         """Whether the bound of the scope lets the handler fire."""
@@ -499,11 +503,10 @@ class ModelCache:
         return () if now is local or stuck(local) else (Effect(self.value(now), ()),)
 
     def _allowed(self, handler: Handler, local: Any) -> bool:
-        state = memory(local)
-        if not self.dispatch.has_role(type(state), handler):
+        if not self._has_role(handler, local):
             return False
         model = (self.protocol,) if handler.name in self._guards_with_model else ()
-        return handler.when is None or is_true(handler.when, *model, state)
+        return handler.when is None or is_true(handler.when, *model, memory(local))
 
     def _bounded(self, handler: Handler, local: Any) -> bool:
         assert handler.limit is not None

@@ -27,11 +27,12 @@ class ReadRecorder:
         self._thread: int | None = None
         #: The view behind each result of `stripped`, by the `id()` of that result.
         self._originals: dict[int, Any] = {}
+        #: Those results, by the `id()` of their views.
+        self._stripped: dict[int, Any] = {}
 
     def start(self, classes: Iterable[Any]) -> None:
         """Record this thread's reads of these classes: see `intercept_reads`."""
         self.undeclared.clear()
-        self._originals.clear()
         self._thread = get_ident()
         for cls in classes:
             if can_be_recorded(cls):
@@ -39,10 +40,12 @@ class ReadRecorder:
 
     def stripped(self, view: Any) -> Any:
         """Another instance of a view's class, in which only the declared fields are set."""
+        if id(view) in self._stripped:
+            return self._stripped[id(view)]
         cls: Any = type(view)
         if not can_be_recorded(cls):
             return view
-        stripped = object.__new__(cls)
+        stripped = self._stripped[id(view)] = object.__new__(cls)
         for name in _stored_fields(cls, self._fields):
             object.__setattr__(stripped, name, object.__getattribute__(view, name))
         self._originals[id(stripped)] = view

@@ -19,6 +19,7 @@ from splitbrain.semantics.network import Flight
 from splitbrain.semantics.reductions.early_messages import EarlyMessages, Pair
 from splitbrain.semantics.reductions.observations import Observes
 from splitbrain.spec.protocol import Envelope, Handler
+from splitbrain.spec.values import Id
 
 #: Kinds of local events that need no budget, and so decide whether a state is quiescent.
 _SPONTANEOUS = ("timeout", "poll", "meet", "suspect", "trust", "expire")
@@ -50,6 +51,11 @@ class DeadMessages:
         #: By envelope, then by local state.
         self._dead: dict[int, dict[int, bool]] = defaultdict(dict)
         self._envelopes: dict[int, Envelope] = {}
+        #: Those of this pass, by local state and envelope. No answer changes within a pass.
+        self._answers: dict[tuple[int, int], bool] = {}
+        #: By a channel: the renamings that turn it into the first channel of its orbit.
+        self._to_first: dict[tuple[Id, Id], list[Callable[[Any], Any]]] = {}
+        #: Here and below, a pair is a result of `_representative`.
         self._assumed: dict[tuple[int, int], Pair] = {}
         self.early = EarlyMessages(model)
         #: The pairs that seemed early. Like the assumed ones, they keep their answer within a pass.
@@ -70,6 +76,34 @@ class DeadMessages:
     def is_dead(self, local: Any, envelope: Envelope) -> bool:
         """Whether this pass removes the message when its receiver is in this local state."""
         key = id(local), id(envelope)
+        answer = self._answers.get(key)
+        if answer is None:
+            answer = self._answers[key] = self._decide(*self._representative(local, envelope))
+        return answer
+
+    def _representative(self, local: Any, envelope: Envelope) -> Pair:
+        """The pair renamed to the first channel of its orbit, so that few pairs need calls.
+
+        The verification of the symmetry repeats those calls under every renaming.
+        """
+        if envelope.channel not in self._to_first:
+            self._to_first[envelope.channel] = self._path_to_first(envelope)
+        for rename in self._to_first[envelope.channel]:
+            local, envelope = rename(local), rename(envelope)
+        return local, envelope
+
+    def _path_to_first(self, envelope: Envelope) -> list[Callable[[Any], Any]]:
+        paths: dict[tuple[Id, Id], list[Callable[[Any], Any]]] = {envelope.channel: []}
+        waiting = [envelope]
+        for known in waiting:
+            for rename in self._renamings:
+                if (image := rename(known)).channel not in paths:
+                    paths[image.channel] = [*paths[known.channel], rename]
+                    waiting.append(image)
+        return paths[min(paths)]
+
+    def _decide(self, local: Any, envelope: Envelope) -> bool:
+        key = id(local), id(envelope)
         if key in self._assumed:
             return True
         if not self._is_dead(local, envelope) or key in self._kept:
@@ -82,11 +116,14 @@ class DeadMessages:
 
     def keep_always(self, locals_: Sequence[Any], flight: Flight) -> None:
         """Let no pass remove these messages while their receivers are in these local states."""
-        self._always_kept |= {(id(locals_[self._place[e.dst]]), id(e)) for e in flight}
+        pairs = (self._representative(locals_[self._place[e.dst]], e) for e in flight)
+        self._always_kept |= {(id(local), id(envelope)) for local, envelope in pairs}
         self._kept |= self._always_kept
 
     def recall(self, local: Any, envelope: Envelope, *, was_removed: bool) -> None:
         """Adopt an answer that this pass gave before its checkpoint. It is tested like the others."""
+        self._answers[id(local), id(envelope)] = was_removed
+        local, envelope = self._representative(local, envelope)
         key = id(local), id(envelope)
         is_dead = self._is_dead(local, envelope)
         if was_removed:
@@ -99,6 +136,7 @@ class DeadMessages:
     def refine(self) -> bool:
         """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
         is_refuted = self.is_refuted()
+        self._answers = {}
         self._assumed = {}
         self._kept = set(self._always_kept)
         self._wrong = []
