@@ -15,7 +15,7 @@ from splitbrain.table.kernels.visited_set import copy_row, hash_of
 from splitbrain.table.kernels.worklists import FULL, MISSES
 from splitbrain.table.native.instructions import lowest, take
 from splitbrain.table.native.kernel import inlined, kernel
-from splitbrain.table.native.record import Int8_2D, Int32_1D, Int64_1D, Int64_2D, Record
+from splitbrain.table.native.record import Int8_1D, Int8_2D, Int32_1D, Int64_1D, Int64_2D, Record
 
 #: How many successors one bit mask covers.
 BATCH = 60
@@ -30,6 +30,7 @@ class Chunk(Record):
     #: (states, 2): the sleeping and idle units of each state; empty without sleep sets
     units: Int64_2D
     slept: Int64_1D  # (names,): this worker's count of sleeping steps for each action
+    skipped: Int8_1D  #: by the number of a state: 1 if its successors are not needed; may be empty
 
 
 class States(Record):
@@ -81,6 +82,9 @@ def expand_block(
         begin = take(chunk.taken, block)
         for x in range(begin, min(begin + block, states.count)):
             if states.ends[x] >= 0:
+                continue
+            if chunk.skipped.shape[0] and chunk.skipped[states.first + x]:
+                states.begins[x], states.ends[x] = top, top
                 continue
             missing = status[MISSES]
             if missing == scratch.misses.shape[0]:

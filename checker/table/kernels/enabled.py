@@ -414,7 +414,7 @@ def write_enabled(
         if plain and (phase == 2 or (staged and phase == 1)):
             k = write_listed_steps(tables, scratch, rows, at, successors, k, asleep)
         if staged or phase == 4:
-            k = write_successors(tables, scratch, rows, at, successors, k, loops)
+            k = write_successors(tables, scratch, rows, at, successors, k, loops, resting)
             if status[MISSES] > missing or (resting and k > begun):
                 break
             if phase == 1 and any_differs(rows, at, successors.rows, begun, k):

@@ -107,6 +107,22 @@ def link_states(
 
 
 @kernel
+def free_parents(
+    tables: Tables, rows: Int64_2D, parents: Int32_1D, states: Expansions, free: Int8_1D
+) -> None:
+    """Mark as free the parent of each of these states that is free, if that step is no fault."""
+    # The loss in an outage is a fault, although it can leave the world as it is.
+    if tables.outage_loss:
+        return
+    for at in range(states.first, states.first + states.count):
+        parent = parents[at]
+        if free[at] and parent >= 0:
+            free[parent] |= field(tables, rows, parent, tables.n) == field(
+                tables, rows, at, tables.n
+            )
+
+
+@kernel
 def spread_escapes(escapes: Escapes, stack: Int32_1D) -> None:
     """Mark as free every state that can reach a free one.
 

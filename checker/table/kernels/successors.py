@@ -131,9 +131,11 @@ def write_successors(
     successors: Successors,
     k: int,
     loops: int = 0,
+    needs_one: int = 0,
 ) -> int:
     """Write a successor for each effect in `Scratch.events` from index k, and clear that list.
-    Self-loops are written only if `loops` is set. Returns the next index.
+    Self-loops are written only if `loops` is set. With `needs_one`, it ends after the first event that
+    has a successor. Returns the next index.
 
     It stays in one piece: its parts share many variables, and a kernel can return only one integer.
     """
@@ -144,7 +146,10 @@ def write_successors(
     out = successors.rows
     events = scratch.events
     world = fields[n]
+    begun = k
     for number in range(scratch.status[EVENTS]):
+        if needs_one and k > begun:
+            break
         effects = events[number, 0]
         i = events[number, 1]
         w = events[number, 2]

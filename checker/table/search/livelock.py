@@ -1,6 +1,7 @@
 """The unsettled states of a complete search: see `splitbrain.search.progress.settling`.
 
-Each state is expanded once more. This takes 10 bytes per state and 8 per stored edge.
+Each state is expanded once more, unless the search has found a free state from it. This takes 10 bytes
+per state and 8 per stored edge.
 """
 
 from collections.abc import Callable
@@ -69,7 +70,7 @@ def _escapes(search: TableSearch) -> escapes.Escapes:
         links=Block("int32", 0, 2),
     )
     link_count = 0
-    for part in expansion.expand_again():
+    for part in expansion.expand_again(skipped=free):
         needed = link_count + expansion.buffers.used
         if needed >= _MOST_LINKS:
             raise MemoryError
@@ -80,6 +81,9 @@ def _escapes(search: TableSearch) -> escapes.Escapes:
             workspace.tables.storage.arrays, part.worker.scratch.fields, store.rows, part.states(),
             expansion.buffers.successors, expansion.buffers.keys, store.shards()[0], marks, link_count,
         )  # fmt: skip
+        escapes.free_parents(
+            workspace.tables.storage.arrays, store.rows, store.parents, part.states(), free
+        )
         look(workspace)
     escapes.spread_escapes(marks, Block("int32", store.size))
     return marks

@@ -116,6 +116,7 @@ class Expander:
         worker.clear()
         worker.slept = worker.slept.copy_to(Block("int64", snapshot.actions))
         chunk = bfs.Chunk(
+            skipped=Block("int8", 0),
             states=self._states, block=len(self._rows), taken=Block("int64", 1), units=self._units,
             slept=worker.slept,
         )  # fmt: skip
