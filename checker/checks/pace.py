@@ -17,7 +17,7 @@ from math import inf
 
 import attrs
 
-from splitbrain.checks.agenda import Job, Purpose
+from splitbrain.checks.agenda import Job, Purpose, Turns
 from splitbrain.checks.execution.tally import Meter
 from splitbrain.checks.execution.task import Steady, Task
 from splitbrain.checks.planner import PlannedSearch, may_try_set_network
@@ -224,13 +224,10 @@ class Pace(Steady):
             return False
         work = self._work(states)
         growth = steady_growth(totals)
-        if turns.attempt_growth is None:
-            if work < thresholds.TURN_GROWTH * turns.ordinary_work:
-                return False
-        else:
-            allowance = work * _attempt_share(growth, turns.attempt_growth)
-            if min(work / turns.ordinary_work, allowance / turns.attempt_work) < self._turn_growth:
-                return False
+        # The gain of a first attempt is tested more often, because that repeats nothing.
+        factor = self._turn_growth if turns.attempt_growth else thresholds.TURN_GROWTH
+        if work < factor * turns.ordinary_work or not _is_attempt_due(turns, work / factor, growth):
+            return False
         whole = work * projected(totals) / states
         self.turns = attrs.evolve(
             turns,
@@ -299,3 +296,12 @@ def _attempt_share(ordinary_growth: float, attempt_growth: float) -> float:
     """The work of an attempt over that of the ordinary search, by their `steady_growth`."""
     share = ordinary_growth / attempt_growth / thresholds.FAR_GROWTH
     return min(max(share, 1 / thresholds.MAX_TURN_RATIO), thresholds.MAX_TURN_RATIO)
+
+
+def _is_attempt_due(turns: Turns, ordinary_work: float, ordinary_growth: float) -> bool:
+    """Whether the attempt has had no more than its share of this work."""
+    if turns.attempt_growth is None:
+        return True
+    return turns.attempt_work <= ordinary_work * _attempt_share(
+        ordinary_growth, turns.attempt_growth
+    )

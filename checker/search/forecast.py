@@ -10,9 +10,6 @@ from itertools import pairwise
 from math import inf
 from typing import NamedTuple
 
-from splitbrain.search import thresholds
-from splitbrain.search.side_hunt.projection import steady_growth
-
 #: A forecast needs this many levels.
 MIN_LEVELS = 6
 #: The three levels are this share of all levels apart.
@@ -23,8 +20,9 @@ LONG_TAILED = 0.5
 #: The factors on the states that remain under each curve. benchmarks.md says how often they suffice.
 LOW_MARGIN = 0.5
 HIGH_MARGIN = 2.0
-#: If the upper end would be more than this many times the states so far, no end is in sight.
-MAX_GROWTH = 50
+#: If more than this many times the states so far may remain, no end is in sight. A slight bend of the
+#: levels suggests such an end long before the true one.
+MAX_GROWTH = 4
 
 
 class Forecast(NamedTuple):
@@ -40,8 +38,7 @@ def forecast(totals: Sequence[int]) -> Forecast | None:
     Args:
         totals: The number of states after each level.
     """
-    # While the levels grow fast, a slight bend of the curve would promise an end.
-    if len(totals) < MIN_LEVELS or steady_growth(totals) > thresholds.FAR_GROWTH:
+    if len(totals) < MIN_LEVELS:
         return None
     sizes = [after - before for before, after in pairwise(totals[-MIN_LEVELS:])]
     # The values of an unbounded field give levels of a constant size.

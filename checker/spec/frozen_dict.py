@@ -12,7 +12,7 @@ V = TypeVar("V")
 T = TypeVar("T")
 
 
-def _sorted(pairs: Iterable[tuple[K, V]]) -> list[tuple[K, V]]:
+def _sorted[K, V](pairs: Iterable[tuple[K, V]]) -> list[tuple[K, V]]:
     """Equal mappings are one state, so they must iterate alike."""
     return sorted(pairs, key=lambda pair: order_key(pair[0]))
 

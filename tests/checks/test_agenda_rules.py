@@ -274,7 +274,7 @@ def test_each_job_finds_the_symmetry_of_its_own_properties(monkeypatch):
         return () if safe in plan.properties else (plan.protocol.processes(),)
 
     monkeypatch.setattr("splitbrain.checks.run.find_groups_in_time", find)
-    prepared = Runner(None, None, 0).prepared
+    prepared = Runner(None, None, 0, None).prepared
     agenda = prepared(agenda_for(safe, goal, network="set", reduce=frozenset([SYMMETRY])))
     assert not agenda.next_job().current_plan.found_groups
     assert prepared(finish(agenda)).next_job().current_plan.found_groups

@@ -35,10 +35,9 @@ DIALS = f"{dials.__file__}:Dials"
 
 
 def reduce_after(monkeypatch, states):
-    for name in ("SYMMETRY", "PASSES", "WEAK_SYMMETRY", "SAMPLE"):
-        monkeypatch.setattr(thresholds, f"WORK_BEFORE_{name}", states)
-    for name in ("WORK_WITHOUT_SYMMETRY", "WORK_WORTH_PASSES"):
+    for name in ("SMALL_SEARCH_WORK", "STATES_BEFORE_SAMPLE", "WORK_WORTH_PASSES"):
         monkeypatch.setattr(thresholds, name, states)
+    monkeypatch.setattr(thresholds, "PART_COST", 0)
     monkeypatch.setattr(thresholds, "GROWTH_WORTH_REDUCTIONS", 1)
     monkeypatch.setattr(thresholds, "MAX_LAST_STEPS", 0)
 
@@ -232,16 +231,15 @@ def test_the_catalogue_keeps_its_verdicts(monkeypatch, model):
 
 def test_many_distinct_parts_start_the_reductions_at_one_point_in_both_engines(monkeypatch):
     def reduced_after(engine):
-        return check(Dials(nodes=4), reduce="auto", engine=engine).report.reduced_after
+        return check(Dials(nodes=3), reduce="auto", engine=engine).report.reduced_after
 
-    monkeypatch.setattr(thresholds, "COUNTED_STATES", (15,))
+    monkeypatch.setattr(thresholds, "SMALL_SEARCH_WORK", 10)
+    monkeypatch.setattr(thresholds, "MAX_COUNTED_STATES", 10)
     monkeypatch.setattr(thresholds, "MAX_LAST_STEPS", 0)
     monkeypatch.setattr(thresholds, "GROWTH_WORTH_REDUCTIONS", 1)
-    # The first 15 states have three values of each dial, and the empty history.
-    for parts, expected in ((13, 15), (14, None)):
-        monkeypatch.setattr(
-            thresholds, "WORK_BEFORE_SYMMETRY", parts * thresholds.PART_COST_FOR_REDUCTIONS
-        )
+    # The first 10 states have three values of each dial, and the empty history.
+    for parts, expected in ((10, 10), (11, None)):
+        monkeypatch.setattr(thresholds, "WORK_WORTH_PASSES", parts * thresholds.PART_COST)
         assert reduced_after("reference") == reduced_after("table") == expected
 
 

@@ -30,8 +30,9 @@ def test_a_sample_of_all_states_gives_the_exact_gain(monkeypatch):
 
 @pytest.fixture
 def sampling(monkeypatch):
-    monkeypatch.setattr(thresholds, "WORK_BEFORE_SAMPLE", 300)
-    monkeypatch.setattr(thresholds, "WORK_WORTH_PASSES", 300)
+    monkeypatch.setattr(thresholds, "STATES_BEFORE_SAMPLE", 300)
+    # The search is projected to reach this size, but ends before.
+    monkeypatch.setattr(thresholds, "WORK_WORTH_PASSES", 3_001)
     monkeypatch.setattr(thresholds, "MAX_LAST_STEPS", 0)
     # A symmetry would multiply the gain.
     monkeypatch.setattr("splitbrain.checks.run.find_groups", lambda plan: ())
@@ -61,6 +62,18 @@ def test_the_sample_does_not_depend_on_the_engine(sampling, monkeypatch):
 def test_only_a_large_gain_starts_the_reductions(sampling, monkeypatch, estimate, changes):
     monkeypatch.setattr(auto_reduction, "dead_message_gain", lambda *_: estimate)
     assert (reduced_after() is not None) == changes
+
+
+@pytest.mark.parametrize(
+    ("estimate", "set_gain", "changes"), [(1, 1, False), (1.5, 1, True), (1, 1_000, True)]
+)
+def test_a_long_search_begins_again_only_for_some_gain(
+    sampling, monkeypatch, estimate, set_gain, changes
+):
+    monkeypatch.setattr(thresholds, "WORK_WORTH_PASSES", 300)
+    monkeypatch.setattr(auto_reduction, "dead_message_gain", lambda *_: estimate)
+    monkeypatch.setattr("splitbrain.checks.pace.message_gain", lambda *_: set_gain)
+    assert (reduced_after(network="bag") is not None) == changes
 
 
 @pytest.mark.parametrize(("size", "changes"), [(99_999, False), (100_000, True)])

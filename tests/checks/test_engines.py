@@ -21,8 +21,10 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import Property, invariant
+from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.native import cache as compiling
 from splitbrain.table.native.cache import compile_all
+from splitbrain.table.tabulate.handlers import HandlerTables
 from tests.support.cli_samples import Command
 from tests.support.clock import Clock
 from tests.support.places import ROOT
@@ -250,13 +252,21 @@ def test_the_command_line_chooses(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.release
-def test_a_search_whose_tables_grow_too_large_goes_on_without(
+def test_a_search_that_the_tables_cannot_finish_says_that_it_begins_again(
     command: Command, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    def fill(tables, *arguments):
+        if len(tables._interners.locals[0].items) > 12:
+            raise TableLimitError("too many for the tables")
+        fill_timer(tables, *arguments)
+
     compile_all()
-    monkeypatch.setattr("splitbrain.table.encoding.storage.LARGEST", 6_000)
+    fill_timer = HandlerTables.fill_timer
+    monkeypatch.setattr(HandlerTables, "fill_timer", fill)
+    monkeypatch.setattr("splitbrain.cli.reports.progress.HINT", 0)
     model = f"{ROOT}/benchmarks/models/raft_election.py:RaftElection"
     assert command("check", model, "--verbose") == 0
-    assert "2,855 distinct states" in command.out and "reference" in command.out
+    assert "2,855 distinct states" in command.out and "in all passes" in command.out
+    assert "pass 2 begins: only the slower reference engine" in command.err
     assert command("check", model, "--engine", "table") == 2
-    assert "the tables would take" in command.err
+    assert "too many for the tables" in command.err

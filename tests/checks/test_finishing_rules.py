@@ -188,7 +188,7 @@ def test_an_exception_in_a_reduced_pass_keeps_the_reductions_and_claims_no_short
 
 @pytest.mark.ci
 @pytest.mark.parametrize(
-    ("limit", "value"), [("FIRST_ATTEMPT_WORK", 3_000), ("MAX_ATTEMPT_LEVELS", 20)]
+    ("limit", "value"), [("FIRST_ATTEMPT_WORK", 1_000), ("MAX_ATTEMPT_LEVELS", 20)]
 )
 def test_an_attempt_that_outgrows_its_turn_gives_way(monkeypatch, limit, value):
     class Endless(Copies):
@@ -209,7 +209,7 @@ def test_an_attempt_needs_states_that_differ_only_in_their_messages(monkeypatch,
     monkeypatch.setattr("splitbrain.checks.pace.message_gain", lambda *arguments: gain)
     job = first_agenda(Plan(None, Copies(), sb.Environment(), ())).next_job()
     pace = Pace(job, job.next_search(), Meter(counts=Counts(state_at=float)))
-    doubling = [thresholds.WORK_BEFORE_ATTEMPT >> level for level in (3, 2, 1, 0)]
+    doubling = [thresholds.STATES_BEFORE_ATTEMPT >> level for level in (3, 2, 1, 0)]
     assert pace.ends_ordinary(None, doubling) == gives_way
 
 

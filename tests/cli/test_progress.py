@@ -148,13 +148,19 @@ def at_level(level, **more):
     return counts(S_CURVE[level], 4 * S_CURVE[level], totals=S_CURVE[: level + 1], **more)
 
 
-@pytest.mark.parametrize("level", [12, 14, 17])
+@pytest.mark.parametrize("level", [14, 15, 17])
 def test_the_forecast_has_the_true_size(level):
     low, high = forecast(S_CURVE[: level + 1])
     assert S_CURVE[level] < low < 1e6 < high < 10 * low
 
 
-@pytest.mark.parametrize("totals", [[], [1, 5, 9], [3**n for n in range(20)], [*range(1, 50)]])
+#: The levels still quadruple, although their growth has begun to fall.
+BENDING = [1, 6, 23, 92, 368, 1_472, 7_563, 30_202]
+
+
+@pytest.mark.parametrize(
+    "totals", [[], [1, 5, 9], [3**n for n in range(20)], [*range(1, 50)], BENDING]
+)
 def test_a_search_whose_growth_does_not_fall_has_no_forecast(totals):
     assert forecast(totals) is None
 

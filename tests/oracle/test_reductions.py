@@ -36,6 +36,7 @@ from tests.oracle.random_models import (
 )
 from tests.oracle.side_conditions import CONDITIONS, FINISHING_CONDITIONS
 from tests.support.interruptions import interrupted_checks, verdicts
+from tests.support.turns import short_turns  # noqa: F401
 from tests.tiers.markers import iterations, marked
 
 
@@ -283,6 +284,22 @@ def test_a_search_that_finishes_sees_the_same_vectors(kind, reduction, models):
     for case, expected in islice(small(models, kind), models):
         assert not finishing_disagreement(case, expected, applied)
     assert reduction in applied
+
+
+@pytest.mark.release
+@pytest.mark.usefixtures("short_turns")
+@pytest.mark.parametrize("models", iterations(2, release=12, soak=500))
+@pytest.mark.parametrize("mode", [COMPILED, ALL], ids=["compiled", "deferred"])
+@pytest.mark.parametrize("network", ["bag", "fifo"])
+def test_searches_that_take_turns_see_every_vector(network, mode, models, monkeypatch):
+    monkeypatch.setattr(thresholds, "MIN_PASS_STATES", 0)
+    passes = 0
+    for case, expected in islice(small(models, on(network)), models):
+        found = searched(case, mode, "table")
+        assert found.verdicts == expected.verdicts, case.seed
+        assert found.seen >= expected.seen, case.seed
+        passes = max(passes, found.report.tally.pass_number)
+    assert passes > 4
 
 
 @pytest.mark.usefixtures("eagerly")

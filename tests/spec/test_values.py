@@ -12,6 +12,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from splitbrain import FrozenDict
 from splitbrain.errors import ModelError
 from splitbrain.spec.values import (
     Id,
@@ -315,3 +316,13 @@ def test_an_invalid_value_is_not_interned() -> None:
             table(1.5)
         assert len(table) == numbers
         assert table.number("a") == 0
+
+
+def test_a_copy_of_a_frozen_dict_is_the_same_as_a_new_one():
+    mapping = FrozenDict({3: "c", 1: "a"})
+    assert [*mapping.set(2, "b").items()] == [(1, "a"), (2, "b"), (3, "c")]
+    assert same(mapping | {True: "z", 0: "y"}, FrozenDict({0: "y", 1: "z", 3: "c"}))
+    assert same(mapping.discard(1), FrozenDict({3: "c"}))
+    assert mapping.set(1, "z")._pairs[1] is mapping._pairs[1]
+    with pytest.raises(KeyError):
+        mapping.delete(2)

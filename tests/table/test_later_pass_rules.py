@@ -3,10 +3,8 @@
 import pytest
 
 import splitbrain as sb
-from splitbrain.checks.execution import engines
 from splitbrain.semantics.system import System
 from splitbrain.table.encoding import schema
-from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.tabulate.tables import SystemTables
 from tests.support.late_listeners import AnnouncesAtOnce
 
@@ -36,18 +34,3 @@ def test_the_results_of_properties_are_forgotten(memo, kind, value):
     tables.begin_pass()
     assert entries.get(kind, 1, 2) == value
     assert (7 in entries.block.flat) == (value == 7)
-
-
-@pytest.mark.ci
-def test_a_pass_begins_with_new_tables_if_the_old_ones_overflow(monkeypatch):
-    overflows = []
-
-    def search_tables(task, poll, search=engines._tables):
-        if task.earlier_tables:
-            overflows.append(task)
-            raise TableLimitError("too many")
-        return search(task, poll)
-
-    monkeypatch.setattr(engines, "_tables", search_tables)
-    assert reduced_check(engine="table").verdict == "violated"
-    assert overflows

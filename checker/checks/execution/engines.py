@@ -114,7 +114,7 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
             ) from error
         if not either:
             raise
-        if task.meter.counts.distinct > task.request.reference_states:
+        if task.meter.counts.distinct:
             task.meter.begin_pass("only the slower reference engine can search this model")
         found = _reference(task)
     exploration = attrs.evolve(found.exploration, seconds=found.exploration.seconds + spent)

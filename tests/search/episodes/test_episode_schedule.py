@@ -13,22 +13,25 @@ from splitbrain.deep import schedule
 from splitbrain.loading.transfer import MARK
 from splitbrain.search import thresholds
 from splitbrain.search.hunt.strategies.mix import hunt_seed
-from splitbrain.search.side_hunt import walker
 from splitbrain.search.side_hunt.episode_schedule import EpisodeSchedule
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.formats.schedule import dump
 
 
+def schedule_for(totals, parts=0, depth=None):
+    def work_of(states):
+        return states + thresholds.PART_COST * parts * states // totals[-1]
+
+    return EpisodeSchedule(work_of, depth, thresholds.WORK_BEFORE_EPISODES)
+
+
 def work_due(sizes, parts=0, depth=None):
     totals = [*accumulate(sizes)]
-    schedule = EpisodeSchedule(
-        lambda states: parts * states // totals[-1], depth, cost=1, is_reduced=False
-    )
-    return schedule.work_due(totals)
+    return schedule_for(totals, parts, depth).work_due(totals)
 
 
 def growing(last):
-    return [last // 64, last // 16, last // 4, last]
+    return [last >> 2 * level for level in reversed(range(8))]
 
 
 def test_a_short_search_gets_no_episodes():
@@ -44,8 +47,24 @@ def test_a_search_with_few_states_is_long_if_it_has_many_local_states():
 def test_a_search_that_will_end_soon_gets_no_episodes():
     assert work_due([10**7, 10**8, 2 * 10**8, 2 * 10**8]) == 0
     assert work_due([10**8, 10**8, 10**6, 10**6, 10**6]) == 0
-    assert work_due(growing(10**7), depth=5) == 0
-    assert work_due(growing(10**7), depth=9) > 0
+    assert work_due(growing(10**7), depth=9) == 0
+    assert work_due(growing(10**7), depth=13) > 0
+
+
+def test_a_search_that_grows_slowly_gets_no_episodes():
+    assert work_due([int(1e6 * 1.3**level) for level in range(20)]) == 0
+    assert work_due([int(1e6 * 1.6**level) for level in range(20)]) > 0
+
+
+def test_the_share_of_episodes_falls():
+    assert work_due(growing(10**7)) == pytest.approx(2 * work_due(growing(5 * 10**6)), rel=0.01)
+    assert work_due(growing(4 * 10**8)) == pytest.approx(2 * work_due(growing(10**8)), rel=0.01)
+
+
+def test_other_processes_take_the_episodes_that_the_next_level_makes_due():
+    totals = [*accumulate(growing(2_000_000))]
+    ahead = schedule_for(totals).work_ahead(totals)
+    assert ahead == pytest.approx(work_due(growing(8_000_000)), rel=0.01)
 
 
 @pytest.fixture
@@ -71,7 +90,7 @@ def found(report):
 
 @pytest.mark.release
 def test_a_deep_finding_ends_the_search_at_once_on_each_engine_and_with_workers(monkeypatch):
-    monkeypatch.setattr(thresholds, "WORK_BEFORE_COUNTING", 0)
+    monkeypatch.setattr(thresholds, "SMALL_SEARCH_WORK", 0)
     monkeypatch.setattr(thresholds, "WORK_BEFORE_EPISODES", 60_000)
     monkeypatch.setattr(thresholds, "EPISODES_FACTOR", 1_000)
     report = check(plan_of(Faulty(), engine="reference"))
@@ -79,8 +98,6 @@ def test_a_deep_finding_ends_the_search_at_once_on_each_engine_and_with_workers(
     assert report.exploration.counts.distinct < 10_000
     assert found(check(plan_of(Faulty(), engine="table"))) == found(report)
     monkeypatch.delenv(MARK)
-    monkeypatch.setattr(walker, "OWN_ROUNDS", 1)
-    monkeypatch.setattr(walker, "ALONE_SECONDS", 0)
     assert found(check(plan_of(Faulty(), engine="table", workers=2))) == found(report)
 
 
