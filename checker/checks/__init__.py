@@ -11,6 +11,7 @@ A `Plan` (`plan.py`) holds a model, its `Environment` (the fault model), the pro
 2. `run.py` takes the next search of the first job, and `one_search.py` runs it. A `SearchKind`
    (`kinds.py`) chooses its scope and its algorithm. `execution/` chooses its engine, and `hunt_runner/`
    runs a hunt instead. After each level, `pace.py` decides whether the search goes on.
+   `waiting_searches.py` keeps a search that has given way to another until its next turn.
 3. `confirmation/` tests what the search has assumed: that handlers are deterministic, that the model
    is symmetric, and that each counterexample replays. `watch/` tests that no result depends on the
    order of a set, and that no expression of the user tests nothing. `verdicts.py` then gives each

@@ -8,5 +8,6 @@ If a field outgrows its width, all rows are repacked. Anything that holds rows m
 in `MissResolver.row_holders` (`table/search/misses.py`).
 
 `schema.py` declares each array that kernels read. `arena.py` and `storage.py` allocate and grow them,
-`interning.py` numbers values, and `packing.py` packs the numbers of a state into a row.
+`interning.py` numbers values, and `packing.py` packs the numbers of a state into a row. A table with
+two growing axes stops at a fixed size, and its further entries go to a hash map (`schema.SPARSE`).
 """
