@@ -18,6 +18,8 @@ from splitbrain.table.native.record import Int32_4D, Int64_1D
 
 #: Before the tables take this much more memory, its limit is tested.
 SUDDEN_BYTES = 1 << 24
+#: A table of `schema.SPARSE` takes at most a sixteenth of that limit.
+LIMIT_BYTES_PER_ENTRY = 64
 
 
 @device
@@ -110,6 +112,9 @@ class Arena:
             memory: The limit for this process, in bytes.
         """
         self._memory = memory
+        self._dense_entries = capacities.dense
+        if memory:
+            self._dense_entries = min(capacities.dense, memory // LIMIT_BYTES_PER_ENTRY)
         self._capacities = capacities
         self.sizes = dict.fromkeys(AXES, 0)
         self._blocks = {name: Block("int32", *[0] * len(axes)) for name, axes in TABLES.items()}
@@ -156,7 +161,7 @@ class Arena:
             return
         shapes = _shapes(self.sizes | larger, larger.keys())
         for name in a.SPARSE.keys() & shapes.keys():
-            if prod(shapes[name]) > self._capacities.dense:
+            if prod(shapes[name]) > self._dense_entries:
                 self.outgrown.add(name)
                 del shapes[name]
         self._require_memory(WIDTHS["int32"] * sum(map(prod, shapes.values())))

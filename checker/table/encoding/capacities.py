@@ -28,7 +28,7 @@ class Capacities:
     recent: int = 1 << 15
     entries: int = 8
     numbers: int = 1 << 10
-    dense: int = 1 << 23
+    dense: int = 1 << 26
     gradual: bool = False
 
     def grown(self, size: int, least: int = 0, factor: float = 2) -> int:

@@ -26,6 +26,9 @@ from splitbrain.table.kernels.worklists import EVENTS, FAULT, FULL, record_miss,
 from splitbrain.table.native.kernel import device, inlined, linked
 from splitbrain.table.native.record import Int64_2D
 
+#: The results of `liveness_of`.
+ALL_DEAD, ALL_LIVE, MIXED = range(3)
+
 
 @device
 def next_history(
@@ -57,6 +60,37 @@ def next_history(
 
 
 @inlined
+def live_content(tables: Tables, scratch: Scratch, c: int, local: int, content: int) -> int:
+    """The content of a channel without the messages that are dead in a local state; -1 after a miss."""
+    live = memo_get(tables.combinations, channel_key(MEMO_PRUNING, tables.n, c, local, content))
+    if live < 0:
+        record_miss(scratch, PRUNING, c, local, content)
+    return live
+
+
+@inlined
+def pushed(tables: Tables, scratch: Scratch, c: int, content: int, group: int) -> int:
+    """The content of a channel after a group of messages is sent; -1 after a miss."""
+    new = content_after_push(tables, c, content, group)
+    if new < 0:
+        record_miss(scratch, PUSH, c, content, group)
+    return new
+
+
+@inlined
+def liveness_of(tables: Tables, scratch: Scratch, c: int, local: int, group: int) -> int:
+    """Whether a group of messages is ALL_DEAD, ALL_LIVE or MIXED in a local state; -1 after a miss.
+
+    There are far fewer groups than contents, so this saves most entries for the pruning of contents.
+    """
+    alone = pushed(tables, scratch, c, 0, group)
+    live = live_content(tables, scratch, c, local, alone) if alone >= 0 else -1
+    if live <= 0:
+        return live
+    return ALL_LIVE if live == alone else MIXED
+
+
+@inlined
 def prune_channel(
     tables: Tables, scratch: Scratch, out: Int64_2D, k: int, c: int, local: int
 ) -> int:
@@ -66,11 +100,8 @@ def prune_channel(
         local: The local state of its receiver.
     """
     content = field(tables, out, k, channel_field(tables.n, c))
-    if content == 0:
-        return 0
-    live = memo_get(tables.combinations, channel_key(MEMO_PRUNING, tables.n, c, local, content))
+    live = live_content(tables, scratch, c, local, content) if content else 0
     if live < 0:
-        record_miss(scratch, PRUNING, c, local, content)
         return 1
     change_field(tables, out, k, channel_field(tables.n, c), live ^ content)
     return 0
@@ -87,30 +118,20 @@ def prune_inbox(tables: Tables, scratch: Scratch, out: Int64_2D, k: int, i: int,
 
 
 @inlined
-def prune(tables: Tables, scratch: Scratch, out: Int64_2D, k: int, i: int, effect: int) -> bool:
-    """Remove the dead messages from the successor out[k]. Returns False after a miss.
-
-    Its predecessor has none, so only new messages and those to a changed process can be dead.
-
-    Args:
-        effect: The offset in `Tables.lists` of the effect on process i that has led to it.
-    """
+def prune_sends(
+    tables: Tables, scratch: Scratch, out: Int64_2D, k: int, begin: int, end: int
+) -> int:
+    """Prune the channels of out[k] that the sends in lists[begin:end] concern. Returns the misses."""
     lists = tables.lists
-    fields = scratch.fields
     missing = 0
-    if lists[effect] >= 0:
-        missing += prune_inbox(tables, scratch, out, k, i, lists[effect])
-    for s in range(effect + 2, effect + 2 + 2 * lists[effect + 1], 2):
+    for s in range(begin, end, 2):
         c = lists[s]
         if c < 0:
             missing += prune_inbox(tables, scratch, out, k, -1 - c, lists[s + 1])
-            continue
-        f = channel_field(tables.n, c)
-        receiver = tables.target[c]
-        local = field(tables, out, k, receiver)
-        if local == fields[receiver] and field(tables, out, k, f) != fields[f]:
+        else:
+            local = field(tables, out, k, tables.target[c])
             missing += prune_channel(tables, scratch, out, k, c, local)
-    return missing == 0
+    return missing
 
 
 @linked
@@ -189,6 +210,8 @@ def write_successors(
                     if content and tables.dead[w, tables.target[to]]:
                         change_field(tables, out, k, channel_field(n, to), content)
             graves = tables.graves[w]
+            # The changes to other processes come last, and decide which of the messages are dead.
+            needs_pruning = sends > 0 and lists[here - 2] < 0
             for s in range(here - 2 * sends, here, 2):
                 to = lists[s]
                 group = lists[s + 1]
@@ -201,10 +224,16 @@ def write_successors(
                     continue
                 if graves and tables.dead[w, tables.target[to]]:
                     continue
+                if tables.prunes and not needs_pruning:
+                    receiver = field(tables, out, k, tables.target[to])
+                    liveness = liveness_of(tables, scratch, to, receiver, group)
+                    needs_pruning = liveness == MIXED
+                    if liveness <= ALL_DEAD:
+                        complete = complete and liveness == ALL_DEAD
+                        continue
                 content = q if to == c else fields[channel_field(n, to)]
-                new = content_after_push(tables, to, content, group)
+                new = pushed(tables, scratch, to, content, group)
                 if new < 0:
-                    record_miss(scratch, PUSH, to, content, group)
                     complete = False
                 elif new != content:
                     change_field(tables, out, k, channel_field(n, to), new ^ content)
@@ -216,7 +245,11 @@ def write_successors(
                         tables, out, k, history_field(n), history ^ fields[history_field(n)]
                     )
             if complete and tables.prunes:
-                complete = prune(tables, scratch, out, k, i, here - 2 - 2 * sends)
+                # The predecessor has no dead message, so only changed channels and receivers count.
+                missing = prune_inbox(tables, scratch, out, k, i, local) if local >= 0 else 0
+                if needs_pruning:
+                    missing += prune_sends(tables, scratch, out, k, here - 2 * sends, here)
+                complete = missing == 0
             if complete and tables.assumptions.shape[0] and events[number, 5] == FAULT:
                 complete = is_assumed(tables, scratch, rows, at) != 0
                 complete = complete and is_assumed(tables, scratch, out, k) != 0
