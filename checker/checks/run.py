@@ -48,7 +48,6 @@ class Runner:
         self._has_garbage = False
 
     def close(self) -> None:
-        self._waiting.clear()
         if self._memo:
             self._memo.stack.close()
 

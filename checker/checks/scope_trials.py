@@ -17,6 +17,7 @@ import attrs
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report
+from splitbrain.checks.waiting_searches import is_memory_scarce
 from splitbrain.errors import SplitbrainError
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
@@ -55,8 +56,9 @@ def rank_scopes(plans: Sequence[Plan], unfinished: Report) -> Ranking:
     begun = monotonic()
     sizes: dict[int, tuple[float, int]] = {}
     for index, plan in enumerate(plans):
-        # The tables of the last search are in reference cycles, and count against the memory limit.
-        gc.collect()
+        # The tables of the last search are in reference cycles. Freeing large ones takes seconds.
+        if is_memory_scarce(request.limits.memory):
+            gc.collect()
         with suppress(SplitbrainError):
             report = check(attrs.evolve(plan, request=request), begun=begun)
             if report.exploration.halted:

@@ -14,6 +14,11 @@ from splitbrain.host.memory import resident
 from splitbrain.search import thresholds
 
 
+def is_memory_scarce(limit: int | None) -> bool:
+    """Whether the states of another search should be freed for the running one."""
+    return limit is not None and resident() > thresholds.KEPT_MEMORY_SHARE * limit
+
+
 class _Entry[S](NamedTuple):
     #: The job of the search, and the one that it serves. They are the same for an ordinary search.
     job: Job
@@ -36,7 +41,7 @@ class WaitingSearches[S]:
     def job_for(self, agenda: Agenda) -> Job:
         """The first job. An attempt becomes the waiting one, with the method that it had reached."""
         if not all(_is_same(each.main_job, agenda.main_job) for each in self._entries.values()):
-            self.clear()
+            self._clear()
         job = agenda.waiting[0]
         entry = self._entries.get(job.purpose)
         if entry and job.purpose.is_detour:
@@ -50,11 +55,10 @@ class WaitingSearches[S]:
 
     def make_room(self) -> None:
         """Discard them if the running search may need their memory."""
-        limit = self._memory_limit
-        if self._entries and limit and resident() > thresholds.KEPT_MEMORY_SHARE * limit:
-            self.clear()
+        if self._entries and is_memory_scarce(self._memory_limit):
+            self._clear()
 
-    def clear(self) -> None:
+    def _clear(self) -> None:
         if self._entries:
             self._entries.clear()
             # Their tables are in reference cycles.
