@@ -127,12 +127,22 @@ class NumberedArguments:
                 # Each view moves to the index of its renamed process. Shared components stay.
                 moved = [cluster.start + at for at in by.origins]
                 order[cluster.start : cluster.start + len(moved)] = moved
-        image = by.image_numbers.__getitem__
+        merged_views = self._system.merged_views
+        fields = merged_views.fields(self._prop)
+        # The representative of a changed view also depends on the view before the step.
+        merges_pairs = fields and merged_views.sees_changes(self._prop)
+        images = [by.image_numbers] * self._length
+        if fields and not merges_pairs and self._clusters:
+            value = self._value
+            first = merged_views.representatives(fields)
+            view_images = Memo[int, int](lambda number: value.number(first(by(value[number]))))
+            images[: self._clusters[-1].stop] = [view_images] * self._clusters[-1].stop
+        sources = [*zip(images, order, strict=True)]
 
         def renamed(numbers: Numbers) -> Numbers:
-            return tuple([image(numbers[at]) for at in order])
+            return tuple([image[numbers[at]] for image, at in sources])
 
-        if self._system.merged_views.fields(self._prop) or "messages" in self._prop.words:
+        if merges_pairs or "messages" in self._prop.words:
             return lambda numbers: self._normal[renamed(numbers)]
         return renamed
 

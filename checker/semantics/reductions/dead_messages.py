@@ -55,12 +55,10 @@ class DeadMessages:
         self._answers: dict[tuple[int, int], bool] = {}
         #: By a channel: the renamings that turn it into the first channel of its orbit.
         self._to_first: dict[tuple[Id, Id], list[Callable[[Any], Any]]] = {}
-        #: Here and below, a pair is a result of `_representative`.
+        #: The `_representative` of each removed pair.
         self._assumed: dict[tuple[int, int], Pair] = {}
         self.early = EarlyMessages(model)
-        #: The pairs that seemed early. Like the assumed ones, they keep their answer within a pass.
-        self._kept: set[tuple[int, int]] = set()
-        #: Those that every pass keeps.
+        #: The pairs that every pass keeps.
         self._always_kept: set[tuple[int, int]] = set()
         #: How often `is_refuted` has learnt from the calls so far.
         self.tests = 0
@@ -78,7 +76,7 @@ class DeadMessages:
         key = id(local), id(envelope)
         answer = self._answers.get(key)
         if answer is None:
-            answer = self._answers[key] = self._decide(*self._representative(local, envelope))
+            answer = self._answers[key] = self._decide(local, envelope)
         return answer
 
     def _representative(self, local: Any, envelope: Envelope) -> Pair:
@@ -104,41 +102,32 @@ class DeadMessages:
 
     def _decide(self, local: Any, envelope: Envelope) -> bool:
         key = id(local), id(envelope)
-        if key in self._assumed:
-            return True
-        if not self._is_dead(local, envelope) or key in self._kept:
+        pair = self._representative(local, envelope)
+        if not self._is_dead(*pair) or key in self._always_kept or self.early.is_early(*pair):
             return False
-        if self.early.is_early(local, envelope):
-            self._kept.add(key)
-            return False
-        self._assumed[key] = local, envelope
+        self._assumed[key] = pair
         return True
 
     def keep_always(self, locals_: Sequence[Any], flight: Flight) -> None:
         """Let no pass remove these messages while their receivers are in these local states."""
-        pairs = (self._representative(locals_[self._place[e.dst]], e) for e in flight)
-        self._always_kept |= {(id(local), id(envelope)) for local, envelope in pairs}
-        self._kept |= self._always_kept
+        self._always_kept |= {(id(locals_[self._place[e.dst]]), id(e)) for e in flight}
 
     def recall(self, local: Any, envelope: Envelope, *, was_removed: bool) -> None:
         """Adopt an answer that this pass gave before its checkpoint. It is tested like the others."""
-        self._answers[id(local), id(envelope)] = was_removed
-        local, envelope = self._representative(local, envelope)
         key = id(local), id(envelope)
-        is_dead = self._is_dead(local, envelope)
+        self._answers[key] = was_removed
+        pair = self._representative(local, envelope)
+        is_dead = self._is_dead(*pair)
         if was_removed:
-            self._assumed[key] = local, envelope
+            self._assumed[key] = pair
             if not is_dead:
-                self._wrong.append((local, envelope))
-        elif is_dead:
-            self._kept.add(key)
+                self._wrong.append(pair)
 
     def refine(self) -> bool:
         """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
         is_refuted = self.is_refuted()
         self._answers = {}
         self._assumed = {}
-        self._kept = set(self._always_kept)
         self._wrong = []
         return is_refuted
 
