@@ -101,7 +101,7 @@ def renamed_transition():
             return (self.processes(),)
 
         def clusters(self):
-            pairs = (1, 2), (2, 3), (2, 1), (3, 2)
+            pairs = (2, 1), (3, 2), (1, 2), (2, 3)
             return [sb.Cluster([Node(N1, first), Node(N2, second)]) for first, second in pairs]
 
         @sb.timeout(when=lambda s: s.x in (1, 3))

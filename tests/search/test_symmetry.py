@@ -421,9 +421,12 @@ def test_ties_between_processes_that_are_not_twins(table) -> None:
 
 @pytest.mark.release
 def test_every_renaming_of_every_call_is_verified() -> None:
+    asked = set()
+
     @invariant()
     def fair(views: Any) -> bool:
         """Says nothing."""
+        asked.add(views)
         return True
 
     @invariant()
@@ -433,10 +436,11 @@ def test_every_renaming_of_every_call_is_verified() -> None:
 
     model = Tickers(nodes=4, most=5)
     for search in ("bfs", "dfs"):
+        asked.clear()
         _, symmetry, monitor = searched(model, properties=(fair,), search=search)  # type: ignore[arg-type]
         assert len(monitor.values[fair]) == 126
         assert symmetry.verify(monitor, exhaustive=False) < 1
-        assert symmetry.verify(monitor) == 1 and len(monitor.values[fair]) == 6**4
+        assert symmetry.verify(monitor) == 1 and len(asked) == 6**4
     assert "property idle, on " in refused(model, idle)
 
 

@@ -45,3 +45,43 @@ def test_recoverability_needs_symmetry_beyond_the_limit_too():
 def test_nodes_that_disagree_on_quiescence_are_refused_at_the_first_call(next_terms):
     with pytest.raises(UnsoundError, match=r"tick, with Node\(id=n1"):
         verify(next_terms)
+
+
+@pytest.mark.parametrize("engine", ["reference", "table"])
+@pytest.mark.parametrize("lucky", [None, 1, 2])
+def test_a_property_of_each_process_is_verified_beside_a_hidden_component(lucky, engine):
+    @frozen
+    class Ticket:
+        id: sb.Id
+        is_taken: bool = False
+
+    @frozen
+    class Customer:
+        id: sb.Id
+        has_ticket: bool = False
+
+    @sb.invariant(over="process")
+    def is_modest(view):
+        return not (view.has_ticket and view.id.number == lucky)
+
+    @frozen
+    class Shop(sb.Protocol):
+        nodes: int = 2
+        properties = (is_modest,)
+
+        @sb.shared()
+        def ticket(self, id):
+            return Ticket(id)
+
+        def initial(self, id):
+            return Customer(id)
+
+        @sb.timeout()
+        def take(self, s: Customer, ticket):
+            if ticket.is_taken:
+                return ()
+            return sb.Outcome(evolve(s, has_ticket=True), ticket=evolve(ticket, is_taken=True))
+
+    report = sb.check(Shop(), reduce=True, engine=engine)
+    assert report.verdict == ("holds" if lucky is None else "violated")
+    assert ("symmetry" in report.reductions) == (lucky is None)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from functools import cached_property
-from itertools import chain
+from itertools import accumulate, chain, pairwise
 from operator import is_
 from typing import Any
 
@@ -15,6 +15,8 @@ from splitbrain.spec.values import PLAIN, Id, Renaming, rename, same, value_type
 
 #: The numbers of interned values.
 Numbers = tuple[int, ...]
+#: The length of each tuple of views in a call, and the number of its other arguments.
+Shape = tuple[tuple[int, ...], int]
 
 
 class InternedPermutation:
@@ -91,36 +93,35 @@ def _destination(envelope: Envelope) -> Id:
     return envelope.dst
 
 
+def shape_of(prop: Property, args: Sequence[Any]) -> Shape:
+    """The calls of one property can differ in it, because a hidden component has no view."""
+    return tuple(map(len, args[: prop.views])), len(args) - prop.views
+
+
 class NumberedArguments:
     """The arguments of a property as flat tuples of numbers, which are quick to rename and to hash."""
 
-    def __init__(self, system: System, prop: Property) -> None:
+    def __init__(self, system: System, prop: Property, shape: Shape) -> None:
         self._system = system
         self._prop = prop
         self._value = system.model_cache.value
+        widths, other_count = shape
         #: Where each tuple of views is among the numbers; the other arguments follow.
-        self._clusters: list[slice] = []
-        self._length = 0
+        self._clusters = [slice(*ends) for ends in pairwise(accumulate(widths, initial=0))]
+        self._view_count = sum(widths)
+        self._length = self._view_count + other_count
 
     def numbers(self, args: Sequence[Any]) -> Numbers:
-        """All calls of a property have the same shape."""
-        clusters = args[: self._prop.views]
-        numbers = tuple(map(self._value.number, chain(*clusters, args[len(clusters) :])))
-        if not self._length:
-            self._length = len(numbers)
-            width = len(clusters[0]) if clusters else 0
-            self._clusters = [slice(at * width, (at + 1) * width) for at in range(len(clusters))]
-        assert len(numbers) == self._length
-        return numbers
+        clusters = args[: len(self._clusters)]
+        return tuple(map(self._value.number, chain(*clusters, args[len(clusters) :])))
 
     def values(self, numbers: Numbers) -> list[Any]:
         """The inverse of `numbers`."""
         values = tuple(map(self._value.__getitem__, numbers))
-        end = self._clusters[-1].stop if self._clusters else 0
-        return [*map(values.__getitem__, self._clusters), *values[end:]]
+        return [*map(values.__getitem__, self._clusters), *values[self._view_count :]]
 
     def renamer(self, by: InternedPermutation) -> Callable[[Numbers], Numbers]:
-        """The function that renames arguments, as the search would pass them. Call `numbers` first."""
+        """The function that renames arguments, as the search would pass them."""
         order = [*range(self._length)]
         if self._prop.over == "cluster":
             for cluster in self._clusters:
@@ -132,11 +133,11 @@ class NumberedArguments:
         # The representative of a changed view also depends on the view before the step.
         merges_pairs = fields and merged_views.sees_changes(self._prop)
         images = [by.image_numbers] * self._length
-        if fields and not merges_pairs and self._clusters:
+        if fields and not merges_pairs:
             value = self._value
             first = merged_views.representatives(fields)
             view_images = Memo[int, int](lambda number: value.number(first(by(value[number]))))
-            images[: self._clusters[-1].stop] = [view_images] * self._clusters[-1].stop
+            images[: self._view_count] = [view_images] * self._view_count
         sources = [*zip(images, order, strict=True)]
 
         def renamed(numbers: Numbers) -> Numbers:

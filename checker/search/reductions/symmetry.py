@@ -16,7 +16,12 @@ from splitbrain.host.undo import pause_garbage_collection, restoring
 from splitbrain.search.determinism import holds
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reductions.orbits import Orbits
-from splitbrain.search.reductions.permutation import InternedPermutation, NumberedArguments
+from splitbrain.search.reductions.permutation import (
+    InternedPermutation,
+    NumberedArguments,
+    Shape,
+    shape_of,
+)
 from splitbrain.semantics.calls.invoke import NOTHING, place
 from splitbrain.semantics.calls.memoised_call import MemoisedCall, Record
 from splitbrain.semantics.state import ClusterState
@@ -143,7 +148,11 @@ class Symmetry:
                     (*evaluated, *monitor.properties, *system.folds), views, by
                 )
         for prop, results in evaluated.items():
-            self._verify_property(monitor, prop, results, agenda)
+            by_shape: dict[Shape, list[tuple[Any, Any]]] = defaultdict(list)
+            for args, result in islice(results.items(), agenda.most):
+                by_shape[shape_of(prop, args)].append((args, result))
+            for shape, alike in by_shape.items():
+                self._verify_property(monitor, prop, shape, alike, agenda)
         if exhaustive or not agenda.total:
             return 1.0
         # Rounded, because workers evaluate a varying number of calls ahead of time.
@@ -248,15 +257,19 @@ class Symmetry:
         return changes and not self.system.model_cache.within_limit(handler, local)
 
     def _verify_property(
-        self, monitor: Monitor, prop: Property, results: dict[Any, Any], agenda: _Agenda
+        self,
+        monitor: Monitor,
+        prop: Property,
+        shape: Shape,
+        calls: list[tuple[Any, Any]],
+        agenda: _Agenda,
     ) -> None:
-        """Verify the calls of a property or bound, and all their renamings."""
+        """Verify these calls of a property or bound, each with its result, and all their renamings."""
         system = self.system
-        arguments = NumberedArguments(system, prop)
-        sample = islice(results.items(), agenda.most)
-        known = {arguments.numbers(args): result is True for args, result in sample}
+        arguments = NumberedArguments(system, prop, shape)
+        known = {arguments.numbers(args): result is True for args, result in calls}
         waiting = [*known]
-        renamers = [(by, arguments.renamer(by)) for by in self.renamings] if known else []
+        renamers = [(by, arguments.renamer(by)) for by in self.renamings]
         for numbers in agenda.counted(waiting):
             for by, renamed in renamers:
                 image = renamed(numbers)
