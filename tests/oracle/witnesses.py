@@ -101,12 +101,17 @@ def renamed_transition():
             return (self.processes(),)
 
         def clusters(self):
-            pairs = (2, 1), (3, 2), (1, 2), (2, 3)
+            pairs = (0, 2), (2, 3), (2, 0), (3, 2)
             return [sb.Cluster([Node(N1, first), Node(N2, second)]) for first, second in pairs]
 
+        @sb.timeout(when=lambda s: s.x == 0)
+        def prepare(self, s):
+            return Outcome(evolve(s, x=1))
+
+        # n2 arrives first, and n1 with the message. Messages are tested on the channel of n1.
         @sb.timeout(when=lambda s: s.x in (1, 3))
         def arrive(self, s):
-            return Outcome(evolve(s, x=4), [Send(s.id, Bit(2))] if s.x == 3 else ())
+            return Outcome(evolve(s, x=4), [Send(s.id, Bit(2))] if s.x == 1 else ())
 
         @sb.timeout(when=lambda s: s.x == 4 and not s.y)
         def listen(self, s):

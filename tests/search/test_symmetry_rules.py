@@ -1,7 +1,7 @@
 """Beyond its limit, a timeout may treat nodes differently, if they agree on quiescence."""
 
 import pytest
-from attrs import evolve
+from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain.errors import UnsoundError
