@@ -142,6 +142,8 @@ class Ticker:
         self._pass_number = counts.pass_number
         self._bytes_before_pass = self._memory()
         self._has_warned = False
+        # A search that has kept its states goes on with higher counts.
+        self._moments.clear()
         if counts.pass_reason and now - self._search_begun >= HINT:
             text = f"pass {counts.pass_number} begins: {counts.pass_reason}"
             print(text, file=sys.stderr, flush=True)
