@@ -65,6 +65,7 @@ class Pace(Steady):
         self._meter = meter
         self._walkers = walkers
         self._prospects = prospects
+        self._plain_states = job.method.reduced_after or 0
         self._is_attempt = job.purpose is Purpose.ATTEMPT
         request = job.current_plan.request
         self._work_limit = request.limits.work
@@ -276,7 +277,10 @@ class Pace(Steady):
             min_work = thresholds.WORK_BEFORE_EPISODES
             if self._is_attempt:
                 min_work = thresholds.ATTEMPT_WORK_BEFORE_EPISODES
-            schedule = EpisodeSchedule(self._work, request.limits.depth, min_work)
+            # The totals of the check would depend on whether the memory has let it keep its states.
+            refuted_states = task.schedule.refuted_states if task.schedule else 0
+            earlier_work = self._plain_states + thresholds.REDUCED_STATE_COST * refuted_states
+            schedule = EpisodeSchedule(self._work, request.limits.depth, min_work, earlier_work)
         return SideHunt(
             self._walkers,
             monitor,

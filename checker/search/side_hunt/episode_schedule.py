@@ -25,6 +25,8 @@ class EpisodeSchedule:
     max_depth: int | None
     #: The work that the search must reach in its next level.
     min_work: float
+    #: That of the passes that have led to this one. It earns a share too.
+    earlier_work: float = 0
 
     def work_due(self, totals: Sequence[int]) -> int:
         """The work of the episodes by now."""
@@ -44,6 +46,6 @@ class EpisodeSchedule:
         work = self.work_of(totals[-1]) * ratio**levels_ahead
         if work * ratio < self.min_work:
             return 0
-        full_share = work * min(share, thresholds.EPISODES_FACTOR)
+        full_share = (self.earlier_work + work) * min(share, thresholds.EPISODES_FACTOR)
         falling_share = sqrt(full_share * thresholds.FULL_SHARE_EPISODE_WORK)
         return int(min(full_share, falling_share) / thresholds.EPISODE_UNIT_COST)

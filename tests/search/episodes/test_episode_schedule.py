@@ -61,6 +61,13 @@ def test_the_share_of_episodes_falls():
     assert work_due(growing(4 * 10**8)) == pytest.approx(2 * work_due(growing(10**8)), rel=0.01)
 
 
+def test_the_earlier_passes_earn_episodes_but_do_not_start_them():
+    short, long = ([*accumulate(growing(last))] for last in (2_000_000, 4_000_000))
+    schedule = evolve(schedule_for(long), earlier_work=long[-1])
+    assert schedule.work_due(long) == pytest.approx(2 * work_due(growing(4_000_000)), rel=0.01)
+    assert schedule.work_due(short) == 0
+
+
 def test_other_processes_take_the_episodes_that_the_next_level_makes_due():
     totals = [*accumulate(growing(2_000_000))]
     ahead = schedule_for(totals).work_ahead(totals)
