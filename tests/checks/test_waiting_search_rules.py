@@ -75,8 +75,8 @@ class Ticks(sb.Protocol):
 COMPILED = ["symmetry", "dead-messages", "set-network"]
 
 
-def checked(name, model=None, reduce=COMPILED, **options):
-    return sb.check(model or Ticks(), properties=[name], reduce=reduce, engine="table", **options)
+def checked(name, model=None, **options):
+    return sb.check(model or Ticks(), properties=[name], reduce=COMPILED, engine="table", **options)
 
 
 @pytest.fixture
@@ -94,17 +94,32 @@ def continued(monkeypatch):
 
 
 @pytest.mark.parametrize("name", ["stays_low", "hears_only_numbers"])
-@pytest.mark.parametrize(("reduce", "workers"), [(COMPILED, 1), (COMPILED, 2), (True, 1)], ids=str)
-def test_kept_states_change_only_the_total(monkeypatch, continued, name, reduce, workers):
-    kept = checked(name, reduce=reduce, workers=workers)
+@pytest.mark.parametrize("workers", [1, 2])
+def test_kept_states_change_only_the_total(monkeypatch, continued, name, workers):
+    kept = checked(name, workers=workers)
     assert {*continued} == {"asked", "attempt"}
     monkeypatch.setattr(WaitingSearches, "keep", lambda *arguments: None)
-    repeated = checked(name, reduce=reduce)
+    repeated = checked(name)
     assert kept.verdict == repeated.verdict == "holds"
     counts = (report.report.exploration.counts for report in (kept, repeated))
     assert len({(each.distinct, each.transitions, each.depth) for each in counts}) == 1
     assert kept.distinct < kept.report.tally.states <= 2 * kept.distinct
     assert repeated.report.tally.states > 2 * kept.distinct
+
+
+@pytest.mark.parametrize(
+    ("name", "verdict"), [("stays_low", "holds"), ("someone_lags", "violated")]
+)
+def test_an_attempt_with_deferred_replies_goes_on_too(monkeypatch, continued, name, verdict):
+    # Each turn of the ordinary search ends at once, so the attempt decides.
+    monkeypatch.setattr(pace.Pace, "ends_ordinary", lambda *arguments: True)
+    report = sb.check(Ticks(), properties=[name], reduce=True)
+    assert "attempt" in continued
+    assert {"deferred-replies", "set-network"} <= {*report.reductions}
+    assert report.verdict == verdict
+    if verdict == "holds":
+        alone = sb.check(Ticks(), properties=[name], reduce=True, network="set")
+        assert report.distinct == alone.distinct
 
 
 def test_a_later_turn_finds_a_violation(continued):

@@ -295,7 +295,7 @@ def test_searches_that_take_turns_see_every_vector(network, mode, models, monkey
     monkeypatch.setattr(thresholds, "MIN_PASS_STATES", 0)
     passes = 0
     for case, expected in islice(small(models, on(network)), models):
-        found = searched(case, mode, "table")
+        found = searched(case, mode, "table" if mode == COMPILED else "auto")
         assert found.verdicts == expected.verdicts, case.seed
         assert found.seen >= expected.seen, case.seed
         passes = max(passes, found.report.tally.pass_number)
