@@ -5,10 +5,11 @@ from collections.abc import Sequence
 from itertools import chain
 
 from splitbrain.table.encoding import schema as a
-from splitbrain.table.encoding.arena import Arena, locate_units
+from splitbrain.table.encoding.arena import Arena
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.encoding.poll_map import PollMap
+from splitbrain.table.encoding.writing import locate_units
 from splitbrain.table.native.buffer import Block
 
 #: Tables hold an offset in `Lists` as an int32.
