@@ -266,7 +266,8 @@ def test_a_search_that_the_tables_cannot_finish_says_that_it_begins_again(
     monkeypatch.setattr("splitbrain.cli.reports.progress.HINT", 0)
     model = f"{ROOT}/benchmarks/models/raft_election.py:RaftElection"
     assert command("check", model, "--verbose") == 0
-    assert "2,855 distinct states" in command.out and "in all passes" in command.out
+    assert "2,855 distinct states" in command.out and "reference" in command.out
+    assert "in all passes" in command.out
     assert "pass 2 begins: only the slower reference engine" in command.err
     assert command("check", model, "--engine", "table") == 2
     assert "too many for the tables" in command.err

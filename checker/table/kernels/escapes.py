@@ -117,9 +117,8 @@ def free_parents(
     for at in range(states.first, states.first + states.count):
         parent = parents[at]
         if free[at] and parent >= 0:
-            free[parent] |= field(tables, rows, parent, tables.n) == field(
-                tables, rows, at, tables.n
-            )
+            world = field(tables, rows, at, tables.n)
+            free[parent] |= field(tables, rows, parent, tables.n) == world
 
 
 @kernel

@@ -9,7 +9,6 @@ from splitbrain.table.encoding.schema import (
     DELIVERY,
     LAST_BIT,
     OWNER,
-    PUSH,
     SOURCE,
     TIMER,
     TURN,
@@ -99,9 +98,8 @@ def apply_effect(
         to = lists[s]
         group = lists[s + 1]
         content = field(tables, out, k, channel_field(n, to))
-        new = content_after_push(tables, to, content, group)
+        new = content_after_push(tables, scratch, to, content, group)
         if new < 0:
-            record_miss(scratch, PUSH, to, content, group)
             complete = 0
         else:
             change_field(tables, out, k, channel_field(n, to), new ^ content)

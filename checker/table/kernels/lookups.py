@@ -1,12 +1,15 @@
 """Compiled: reads the tables of `schema.SPARSE`. Entries beyond their shapes are in `Tables.sparse`."""
 
 from splitbrain.table.encoding.schema import (
+    PUSH,
     SPARSE_DELIVERY,
     SPARSE_PUSH,
     Tables,
     channel_key,
     memo_get,
 )
+from splitbrain.table.kernels.records import Scratch
+from splitbrain.table.kernels.worklists import record_miss
 from splitbrain.table.native.kernel import inlined
 
 
@@ -19,8 +22,12 @@ def effects_of_delivery(tables: Tables, c: int, i: int, local: int, m: int) -> i
 
 
 @inlined
-def content_after_push(tables: Tables, c: int, content: int, group: int) -> int:
-    """The entry of `Tables.pushes`."""
+def content_after_push(tables: Tables, scratch: Scratch, c: int, content: int, group: int) -> int:
+    """The entry of `Tables.pushes`; -1 after a miss."""
     if content < tables.pushes.shape[1] and group < tables.pushes.shape[2]:
-        return tables.pushes[c, content, group]
-    return memo_get(tables.sparse, channel_key(SPARSE_PUSH, tables.n, c, content, group))
+        new = tables.pushes[c, content, group]
+    else:
+        new = memo_get(tables.sparse, channel_key(SPARSE_PUSH, tables.n, c, content, group))
+    if new < 0:
+        record_miss(scratch, PUSH, c, content, group)
+    return new

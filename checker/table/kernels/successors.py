@@ -8,7 +8,6 @@ from splitbrain.table.encoding.schema import (
     MEMO_FOLD,
     MEMO_PRUNING,
     PRUNING,
-    PUSH,
     VIEW,
     WORLD,
     Tables,
@@ -69,21 +68,12 @@ def live_content(tables: Tables, scratch: Scratch, c: int, local: int, content: 
 
 
 @inlined
-def pushed(tables: Tables, scratch: Scratch, c: int, content: int, group: int) -> int:
-    """The content of a channel after a group of messages is sent; -1 after a miss."""
-    new = content_after_push(tables, c, content, group)
-    if new < 0:
-        record_miss(scratch, PUSH, c, content, group)
-    return new
-
-
-@inlined
 def liveness_of(tables: Tables, scratch: Scratch, c: int, local: int, group: int) -> int:
     """Whether a group of messages is ALL_DEAD, ALL_LIVE or MIXED in a local state; -1 after a miss.
 
     There are far fewer groups than contents, so this saves most entries for the pruning of contents.
     """
-    alone = pushed(tables, scratch, c, 0, group)
+    alone = content_after_push(tables, scratch, c, 0, group)
     live = live_content(tables, scratch, c, local, alone) if alone >= 0 else -1
     if live <= 0:
         return live
@@ -232,7 +222,7 @@ def write_successors(
                         complete = complete and liveness == ALL_DEAD
                         continue
                 content = q if to == c else fields[channel_field(n, to)]
-                new = pushed(tables, scratch, to, content, group)
+                new = content_after_push(tables, scratch, to, content, group)
                 if new < 0:
                     complete = False
                 elif new != content:
