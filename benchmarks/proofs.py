@@ -25,18 +25,13 @@ class Case(NamedTuple):
 
     model: str
     property: str
-    file: Path | None
+    file: Path
     parameters: dict[str, Any]
     world: dict[str, Any]
 
 
 def _shipped(model: str, property: str = "election_safety", suffix: str = "") -> Case:
     return Case(model, property, SHIPPED / f"{model}.{property}{suffix}.proof", {}, {})
-
-
-def _zen(nodes: int) -> Case:
-    parameters = {"nodes": nodes, "minimum_master_nodes": nodes // 2 + 1}
-    return Case("elasticsearch", "no_lasting_split_brain", None, parameters, {})
 
 
 #: The proofs whose lemmas are inferred.
@@ -55,12 +50,10 @@ CASES = {
     ),
     "raft-pre-vote": _shipped("raft", suffix="+pre-vote")._replace(parameters={"pre_vote": True}),
 }
-#: The proofs with written lemmas, or with none.
+#: The proofs with written lemmas.
 OTHER_CASES = {
     "paxos": _shipped("paxos", "agreement"),
     "paxos-3-proposers": _shipped("paxos", "agreement")._replace(parameters={"proposers": 3}),
-    "zen-3-of-5": _zen(5),
-    "zen-4-of-7": _zen(7),
 }
 #: The most CPU seconds that a successful run may take.
 TARGET = 60
@@ -129,7 +122,7 @@ def run(name: str, seed: int, confirm: bool, write: bool) -> bool:
     line += f", {len(report.lemmas)} lemmas, {report.obligations} obligations"
     answers = cvc5_answers(report.smtlib) if confirm else Counter()
     print(f"{line}; cvc5: {dict(answers)}" if confirm else line, flush=True)
-    if write and is_inferred and case.file:
+    if write and is_inferred:
         case.file.write_text(report.proof, encoding="utf-8", newline="\n")
     return answers.keys() <= {"unsat"}
 

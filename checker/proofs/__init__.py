@@ -10,11 +10,9 @@ for any number of nodes, from lemmas such as "a node votes only once". `attempt.
 3. It takes the lemmas from a file, or from `inference/`.
 4. `trusted/` verifies that the lemmas are an inductive invariant which implies the property.
 
-`at_rest/` examines the quiescent states of one size instead, which gives no proof.
-
 Only `trusted/` decides whether the solver has shown a property, and it imports nothing from the rest of
-this package. "Proved" also rests on the `_validate` of each attempt, which makes the comparison of step
-2, and on `scope.py`, which states what the proof covers.
+this package. "Proved" also rests on `Attempt._validate`, which makes the comparison of step 2,
+and on `scope.py`, which states what the proof covers.
 """
 
 from splitbrain.proofs.api import prove

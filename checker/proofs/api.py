@@ -27,7 +27,7 @@ def prove(
     """Prove a property of a model, as `splitbrain prove` does.
 
     An `invariant` is proved for every number of nodes from 2. An `at_rest` property is never proved:
-    the `reason` says whether any quiescent state with the model's number of nodes can violate it.
+    it is undetermined, unless the short ordinary check that runs first finds a violation.
 
     Args:
         model: An instance of a model.
@@ -39,8 +39,7 @@ def prove(
         time_limit: Stop after this many seconds.
         progress: A function that receives short status messages.
         **world: Changes to the fault model, as for `check`. `storage` is part of the proof's scope.
-            So are `cuts` and `detector` for an `at_rest` property. The others apply to
-            the ordinary check that runs first.
+            The others apply to the ordinary check that runs first.
 
     Returns:
         The verdict, with the lemmas or the reason for the failure.
@@ -66,10 +65,6 @@ def prove(
         raise UsageError("a proof file is checked without inference: omit one of the two options")
     prop = select_property(model, name_of(property))
     path = None if proof is None else Path(proof)
-    if prop.kind == "at_rest":
-        from splitbrain.proofs.at_rest.attempt import RestAttempt
-
-        return RestAttempt(model, prop, world, time_limit, progress).run(path, seed)
     from splitbrain.proofs.attempt import Attempt
 
     return Attempt(model, prop, world, time_limit, progress).run(path, infer, seed)
@@ -87,10 +82,8 @@ def select_property(model: Protocol, name: str | None) -> Property:
         if len(candidates) == 1:
             return candidates[0]
         names = ", ".join(each.name for each in known.values() if each.kind == "invariant")
-        at_rest = ", ".join(each.name for each in known.values() if each.kind == "at_rest")
         raise UsageError(
             f"name the property to prove; the model's invariants are: {names or 'none'}"
-            + (at_rest and f"; its @at_rest properties are: {at_rest}")
         )
     if name not in known:
         raise UsageError(

@@ -1,17 +1,20 @@
 """One attempt to prove an invariant: a check, translation, real runs, lemmas and verification."""
 
 from collections import defaultdict
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from random import Random
+from time import monotonic
 from typing import Any
 
 import attrs
 
+import splitbrain
+from splitbrain.checks.vacuity import why_infallible
 from splitbrain.errors import UsageError
 from splitbrain.proofs import counterexamples, evidence, files, scope
-from splitbrain.proofs.base_attempt import FIRST_STATES, BaseAttempt, FinishedError
 from splitbrain.proofs.files import Lemmas
 from splitbrain.proofs.inference.learner import Learner
 from splitbrain.proofs.inference.sampling import ClusterSampler, WalkSample
@@ -23,18 +26,23 @@ from splitbrain.proofs.trusted.formulas import WrittenProof
 from splitbrain.proofs.trusted.lemmas import LemmaError
 from splitbrain.proofs.trusted.meaning import formula_of
 from splitbrain.proofs.trusted.obligations import Obligation, Obligations, Verification, verify
+from splitbrain.proofs.trusted.paths import Notes
+from splitbrain.proofs.trusted.refusal import RefusedError
+from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.written import verify_written, written_formulas
 from splitbrain.proofs.validation import Validator
 from splitbrain.proofs.walks import InstanceWalker, Move, check_deliveries
-from splitbrain.spec.properties import assumptions_of
+from splitbrain.spec.properties import Property, assumptions_of
 from splitbrain.spec.protocol import Protocol
-from splitbrain.traces.wording.scope import counted
+from splitbrain.traces.wording.scope import amount, counted
 
 #: The number of random steps for each number of nodes: to test the translation, and to infer lemmas.
 TEST_STEPS = dict.fromkeys(range(2, 8), 120)
 SAMPLE_STEPS = {2: 700, 3: 2500, 4: 1800, 5: 3000}
 #: The number of real steps of each kind that are compared with the translation, for each size.
 _TESTED_STEPS = 1
+#: The state limit of the first ordinary check.
+FIRST_STATES = 2_000
 #: The state limit of the check that looks for a trace after a proof has failed.
 _TRACE_STATES = 20_000
 _WITHOUT_ASSUMPTIONS = (
@@ -45,6 +53,7 @@ _NEEDS_RESTART = (
     "a proof always covers restarts, and a random run with a restart violates it. The model declares"
     " crash-stop, and no run without a restart was found: search with `splitbrain check --deep`"
 )
+_AT_REST = "a proof cannot show an @at_rest property, so search with `splitbrain check`"
 _UNEXERCISED = "the property was never exercised in sampling, so it may hold vacuously"
 _VACUOUS = (
     "neither an ordinary check nor a random run has reached its precondition, so a proof may show"
@@ -52,10 +61,38 @@ _VACUOUS = (
 )
 
 
-class Attempt(BaseAttempt):
-    """An attempt to prove an invariant for any number of nodes."""
+class _OutOfTimeError(Exception):
+    pass
 
-    _is_exercised = False
+
+class _FinishedError(Exception):
+    """Ends an attempt early with a report."""
+
+    def __init__(self, report: ProofReport) -> None:
+        self.report = report
+
+
+class Attempt:
+    """An attempt to prove an invariant for any number of nodes. The arguments are those of `prove`."""
+
+    def __init__(
+        self,
+        model: Protocol,
+        prop: Property,
+        world: Mapping[str, Any],
+        time_limit: float | None,
+        progress: Callable[[str], None] | None,
+    ) -> None:
+        self._model = model
+        self._property = prop
+        self._world = world
+        self._deadline = None if time_limit is None else monotonic() + time_limit
+        self._progress = progress
+        self._status = ""
+        self._validated_steps = 0
+        self._notes = Notes()
+        self._is_vacuous_in_check = False
+        self._is_exercised = False
 
     @cached_property
     def _instances(self) -> list[Protocol]:
@@ -67,12 +104,16 @@ class Attempt(BaseAttempt):
 
     def run(self, proof: Path | None, infer: bool, seed: int) -> ProofReport:
         """Return the result. Raises RefusedError, UsageError and ModelError."""
+        if self._property.kind == "at_rest":
+            return attrs.evolve(
+                self._finished(lambda: self._decline(proof)), nodes=self._model.nodes
+            )
         scope.check_faults([self._model, *self._instances], self._world)
         name = self._property.name
         shipped = [] if infer else files.shipped_proofs(self._model, name, self._write_back)
         known = [files.read_lemmas(path) for path in ([proof] if proof else shipped)]
         is_written = bool(known) and isinstance(known[0], WrittenProof)
-        check_property(self._property, "invariant", allows_histories=is_written)
+        check_property(self._property, allows_histories=is_written)
 
         def prove() -> ProofReport:
             random = Random(seed)
@@ -85,6 +126,13 @@ class Attempt(BaseAttempt):
             return self._reuse(encoding, known) or self._infer(encoding, random)
 
         return self._finished(prove)
+
+    def _decline(self, proof: Path | None) -> ProofReport:
+        """Leave an @at_rest property undetermined, unless the ordinary check finds a violation."""
+        if proof and files.read_lemmas(proof) != []:
+            raise UsageError(f"{proof} has the lemmas of an invariant, and {_AT_REST}")
+        self._check(self._model, FIRST_STATES)
+        return self._not_proved(_AT_REST)
 
     def _translate(self, random: Random, *, is_extended: bool) -> Encoding:
         """Run the ordinary check, translate the model, and compare the result with real runs."""
@@ -114,7 +162,7 @@ class Attempt(BaseAttempt):
             sampler = ClusterSampler(encoding, self._property, walker, random)
             sample = sampler.run(steps.get(model.nodes, min(steps.values())), self._interrupt)
             if sample.violation:
-                raise FinishedError(self._violated(encoding, sample, random))
+                raise _FinishedError(self._violated(encoding, sample, random))
             check_deliveries(model, encoding.receivers, sample.moves)
             self._is_exercised = self._is_exercised or evidence.is_exercised(sample, self._property)
             samples.append(sample)
@@ -203,7 +251,7 @@ class Attempt(BaseAttempt):
         return self._conclude(encoding, sorted(found, key=lambda each: len(str(each))), "inferred")
 
     def _conclude(self, encoding: Encoding, lemmas: Lemmas, source: str) -> ProofReport:
-        """Verify lemmas. This is the only source of the verdict "proved" for an invariant."""
+        """Verify lemmas. This is the only source of the verdict "proved"."""
         self._report("checking the proof obligations")
         name = self._property.name
         origin: dict[str, Any] = {"source": source}
@@ -265,6 +313,76 @@ class Attempt(BaseAttempt):
             handler=(step.handler.name if step.handler else step.event) if step else None,
             counterexample=counterexamples.describe(obligations, violation) if violation else None,
         )
+
+    def _finished(self, prove: Callable[[], ProofReport]) -> ProofReport:
+        """Return the report of a function, or of whatever ends it early."""
+        try:
+            return prove()
+        except _OutOfTimeError:
+            return self._not_proved(f"the time limit was reached while {self._status}")
+        except _FinishedError as finished:
+            return finished.report
+
+    def _check(self, model: Protocol, states: int) -> None:
+        """Run a short ordinary check, and finish with its trace if it finds a violation."""
+        self._report(f"running an ordinary check with {amount(model.nodes, 'nodes')}")
+        name = self._property.name
+        left = None if self._deadline is None else max(self._deadline - monotonic(), 0.001)
+        checked = splitbrain.check(
+            model,
+            properties=(name,),
+            max_states=states,
+            engine="reference",
+            time_limit=left,
+            reduce=False,
+            **scope.ordinary_world(model, self._world),
+        )
+        for broken, trace in checked.traces.items():
+            if checked.verdicts[broken] == "violated":
+                reason = f"an ordinary check with {amount(model.nodes, 'nodes')} found this run"
+                raise _FinishedError(ProofReport(Verdict.VIOLATED, broken, reason, trace=trace))
+        if checked.report.exploration.interrupted:
+            # Ctrl-C has stopped only the check.
+            raise KeyboardInterrupt
+        self._is_vacuous_in_check |= checked.verdicts[name] == "vacuous"
+        if reason := why_infallible(checked.report.system, self._property):
+            raise _FinishedError(self._not_proved(reason))
+        result = checked.report.results[0]
+        if result.is_doubtful and self._property.kind == "invariant":
+            raise _FinishedError(self._not_proved(result.reason))
+
+    def _mismatch(self, model: Protocol, what: str, *, is_open: bool) -> RefusedError:
+        """Build the error for something real that the solver has not found in the translation."""
+        problem = (
+            f"{what} differs from its translation, so no proof would be valid: please report this"
+            " model as a bug in splitbrain"
+        )
+        if is_open:
+            problem = f"the solver could not compare {what} with its translation: try another seed"
+        return RefusedError(
+            location_of(type(model)), f"with {amount(model.nodes, 'nodes')}, {problem}"
+        )
+
+    def _not_proved(self, reason: str) -> ProofReport:
+        causes = {
+            "a property does not hold if it or a view raises, which is possible": self._notes.raising,
+            "a value has no translation": self._notes.untranslated,
+        }
+        notes = tuple(f"{cause} at {scope.lines(at)}" for cause, at in causes.items() if at)
+        name = self._property.name
+        steps = self._validated_steps
+        return ProofReport(Verdict.NOT_PROVED, name, reason, validated_steps=steps, notes=notes)
+
+    def _report(self, status: str) -> None:
+        self._status = status
+        self._interrupt()
+
+    def _interrupt(self) -> None:
+        """Show progress, and stop at the time limit."""
+        if self._progress:
+            self._progress(self._status)
+        if self._deadline is not None and monotonic() >= self._deadline:
+            raise _OutOfTimeError
 
 
 def _title(obligation: Obligation, name: str) -> str:

@@ -68,7 +68,7 @@ class ProofReport:
         proof: The text of the proof file.
         smtlib: The obligations in SMT-LIB.
         notes: The lines that may have prevented a proof, or a warning that it may be vacuous.
-        nodes: The size for which an `at_rest` property was examined, or `None` for an invariant.
+        nodes: The size with which an `at_rest` property was checked, or `None` for an invariant.
         written: Whether the lemmas are a written proof, in version 2 of proof files.
         definitions: The abbreviations that such lemmas use.
     """

@@ -13,7 +13,6 @@ from splitbrain.proofs.trusted.coverage import DISK_BUDGETS
 from splitbrain.proofs.trusted.encoding import Encoding
 from splitbrain.proofs.trusted.logic import LEAST_NODES
 from splitbrain.proofs.trusted.paths import Notes
-from splitbrain.proofs.trusted.quiescence import CutLinks, RestEncoding
 from splitbrain.proofs.trusted.receivers import Receivers
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
@@ -22,14 +21,8 @@ from splitbrain.semantics.calls.links import unanswered_meetings
 from splitbrain.semantics.environment import Environment
 from splitbrain.spec.claims.tolerance import CRASH_STOP, declared_tolerance
 from splitbrain.spec.protocol import BOUND, Protocol, handlers
-from splitbrain.traces.wording.scope import counted
 
 _ONE_WAY_CUTS = {"one-way", "into", "out-of"}
-_PARTITIONS: dict[CutLinks, str] = {
-    "any": "any partitions, also partial and one-way ones",
-    "two-way": "any partitions that cut links in both directions, but no one-way cuts",
-    "sides": "any partitions into separate sides, but no partial or one-way ones",
-}
 
 
 def resized(model: Protocol, sizes: Iterable[int]) -> list[Protocol]:
@@ -113,26 +106,6 @@ def describe_scope(model: Protocol, encoding: Encoding, write_back: bool) -> Sco
         excludes.insert(1, "write-back storage")
     untracked = _untracked(encoding.vocabulary.layout)
     return Scope(tuple(filter(None, covers)), tuple(excludes), untracked)
-
-
-def describe_rest_scope(model: Protocol, encoding: RestEncoding, cut_links: CutLinks) -> Scope:
-    """Return the scope of the proof of an @at_rest property."""
-    covers = [
-        f"{counted(model.nodes, 'nodes')}, in runs of any length, beyond every `limit`",
-        "only clusters that come to rest: no message, timeout or poll changes a node",
-        "any timing, crashes, restarts, pauses and storage",
-        _PARTITIONS[cut_links],
-        "a network that loses, duplicates and reorders messages",
-        _parameters(model),
-    ]
-    if any(activity.peer for activity in encoding.idle):
-        covers.insert(4, "a failure detector that is right once the cluster is at rest")
-    excludes = [
-        "other numbers of nodes",
-        "runs that never come to rest, such as endless elections or counters",
-    ]
-    excludes += _exclusions(model, encoding.notes, encoding.receivers)
-    return Scope(tuple(filter(None, covers)), tuple(excludes), _untracked(encoding.states.layout))
 
 
 def _parameters(model: Protocol) -> str:

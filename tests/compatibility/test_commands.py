@@ -42,7 +42,7 @@ def test_command(release, old, project, command, monkeypatch):
         assert (exit_code, errors) == (12, {"rolling-restart"}) and "logs" in json.dumps(new)
     elif "--proof ends_ready.proof" in old["command"]:
         # A corrected result: the file opens, but it shows nothing of the runs that never settle.
-        assert (exit_code, json.loads(output)["obligations"]) == (20, 1)
+        assert (exit_code, json.loads(output)["verdict"]) == (20, "not proved")
     elif "--findings" in words:
         assert exit_code in (0, 12, 13), output
         folder = words[words.index("--findings") + 1]

@@ -1,4 +1,4 @@
-"""Generates random handlers that use tuples, strings, nested records, replies and a history."""
+"""Generates random handlers that use tuples, strings, nested records and a history."""
 
 from textwrap import indent
 
@@ -60,11 +60,6 @@ def anything(views, seen):
     "Always true."
     return True
 
-@at_rest()
-def anything_at_rest(views):
-    "Always true."
-    return True
-
 def either(a, b=0, *rest, c=None):
     return a if a else (c or b)
 
@@ -76,35 +71,17 @@ def find(items, wanted):
 
 @frozen
 class Subject(Protocol):
-    properties = (anything, anything_at_rest)
+    properties = (anything,)
 
     def initial(self, id):
         return State(id)
 
-    def status(self, s):
-        return None if s.last == 3 else s
-
-{header}
+    @upon(Ask)
+    def ask(self, s, msg, src):
         i, p, ps, xs = msg.term, src, s.peers, (s.term, 1)
 {statements}
 {result}
 """
-ASK = """
-    @upon(Ask)
-    def ask(self, s, msg, src):"""
-POLL = """
-    @upon(Ask)
-    def ask(self, s, msg, src):
-        return Outcome(s)
-
-    @request()
-    def change(self, s):
-        # It writes every field, so the translation assumes nothing about their values.
-        return Outcome(State(s.id))
-
-    @poll(reply=status)
-    def look(self, s, replies):
-        msg, src = Ask(s.term, s.who, s.pair), s.id"""
 COLLECTED = (
     "seen | after.pairs",
     "seen | {(after.term, after.id)} if after.leads else seen",
@@ -147,41 +124,8 @@ TUPLES = with_forms(
     ),
     int=("", '<pair>[0]; ("a", "b").index(<text>); max(<pairs>)[0]'),
 )
-REPLIES = with_forms(
-    TUPLES,
-    dict=(
-        "replies",
-        "{**<dict>, s.id: s}; {<id>: s, **<dict>}; dict(<dict>); <dict> | {<id>: s};"
-        " {p: r for p, r in <dict>.items() if r.flag}; {<id>: r for p, r in <dict>.items()}",
-    ),
-    box=("s.box; Box(1)", "Box(<int>, <id>); evolve(<box>, term=<int>); <dict>[<id>].box"),
-    ids=("replies", "[p for p in <dict> if replies[p].flag]; [r.who for r in <dict>.values()]"),
-    int=(
-        "len(replies)",
-        "len(<dict>); <dict>[<id>].term; <box>.term; len([<id>, *<ids>]);"
-        " len({r.who for r in <dict>.values()}); len({<int>, *(r.term for r in replies.values())})",
-    ),
-    id=(
-        "",
-        "min(<dict>); max([s.id, *replies]); <box>.who; <dict>[<id>].who;"
-        " max(replies, key=lambda p: replies[p].term)",
-    ),
-    bool=(
-        "s.box is None",
-        "<id> in <dict>; len(<dict>) > self.nodes / 2; 2 * len(<dict>) >= self.nodes;"
-        " <dict>.get(<id>) is None; any(r.leads for r in <dict>.values()); <box> == <box>;"
-        " <box> in s.boxes; sum(r.flag for r in replies.values()) >= <int>; <id>.number == 2",
-    ),
-)
 WRITES = ("name=<text>", "pair=<pair>", "pairs=<pairs>", *programs.WRITES)
-NESTED_WRITES = ("box=<box>", "box=None", "boxes=s.boxes | {<box>}", *WRITES)
 SENDS = ("()", "Send(<id>, Ask(<int>, <id>, <pair>))", "to(<ids>, Ask(<int>, s.who))")
-LOOPS = (
-    "for q, r in replies.items():\n    if r.flag and <bool>:\n        return Outcome(evolve(s, who=q))",
-    "for q in <ids>:\n    if <bool>:\n        return Outcome(evolve(s, first=True))",
-    "for q in replies:\n    if q == <id>:\n        break\n    return Outcome(evolve(s, flag=True))",
-    "for q in replies:\n    if i > 1:\n        return Outcome(evolve(s, first=True))\n    i = 0",
-)
 
 
 def delivery_program(random):
@@ -191,28 +135,10 @@ def delivery_program(random):
         f"new = evolve(s, first=first, second=second, {random.choice(WRITES)})\n"
         f"return Outcome(new, {random.choice(SENDS)})"
     )
-    return _module(random, ASK, programs.STATEMENTS, result, TUPLES)
-
-
-def poll_program(random):
-    """Return the source of a module with a random poll, which often has no effect."""
-    outcome = f"Outcome(evolve(s, {random.choice(NESTED_WRITES)}), {random.choice(SENDS)})"
-    result = random.choice(
-        [
-            f"return {outcome} if <bool> else ()",
-            f"if <bool>:\n    return Outcome(s)\nreturn {outcome}",
-            f"return [{outcome} for p in <ids> if <bool>]",
-        ]
-    )
-    return _module(random, POLL, (*programs.STATEMENTS, *LOOPS * 3), result, REPLIES)
-
-
-def _module(random, header, statements, result, grammar):
-    chosen = random.sample(statements, random.randint(0, 1))
-    body = "\n".join(programs.fill(random, each, 1, grammar) for each in chosen)
+    chosen = random.sample(programs.STATEMENTS, random.randint(0, 1))
+    body = "\n".join(programs.fill(random, each, 1, TUPLES) for each in chosen)
     return MODULE.format(
         collected=random.choice(COLLECTED),
-        header=header,
         statements=indent(body, " " * 8),
-        result=indent(programs.fill(random, result, 1, grammar), " " * 8),
+        result=indent(programs.fill(random, result, 1, TUPLES), " " * 8),
     )

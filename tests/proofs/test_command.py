@@ -8,7 +8,7 @@ from itertools import count
 import pytest
 
 from splitbrain.loading.registry import find
-from splitbrain.proofs import Verdict, api, attempt, base_attempt, prove
+from splitbrain.proofs import Verdict, api, attempt, prove
 from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, edited, load
 from tests.support.output_schema import VALIDATOR
 
@@ -108,7 +108,7 @@ def test_inference_reports_progress_and_stops_at_the_time_limit(monkeypatch):
     def clock():
         return 10**6 * next(ticks) if statuses and statuses[-1].startswith("inferring") else 0
 
-    monkeypatch.setattr(base_attempt, "monotonic", clock)
+    monkeypatch.setattr(attempt, "monotonic", clock)
     monkeypatch.setattr(attempt, "SAMPLE_STEPS", {3: 100})
     report = prove(find(str(EXAMPLE)).protocol(), time_limit=3 * 10**6, progress=statuses.append)
     assert report.verdict is Verdict.NOT_PROVED

@@ -11,7 +11,6 @@ from splitbrain.proofs import (
     RefusedError,
     Verdict,
     attempt,
-    base_attempt,
     files,
     prove,
 )
@@ -179,7 +178,7 @@ def test_a_proof_covers_the_storage_of_the_model_or_the_request(
 
 
 def test_the_time_limit_proves_nothing(build, proof, monkeypatch):
-    monkeypatch.setattr(base_attempt, "monotonic", count(step=10).__next__)
+    monkeypatch.setattr(attempt, "monotonic", count(step=10).__next__)
     report = prove(build(), proof=proof, time_limit=1)
     assert report.verdict == "not proved"
     assert "time limit" in report.reason

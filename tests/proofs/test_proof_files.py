@@ -47,7 +47,7 @@ def test_each_stored_proof_is_valid(name):
 
 def test_each_shipped_file_is_tested():
     cases = [*CASES.values(), *OTHER_CASES.values()]
-    tested = {case.file.name for case in cases if case.file}
+    tested = {case.file.name for case in cases}
     assert {path.name for path in SHIPPED.iterdir()} <= tested
 
 

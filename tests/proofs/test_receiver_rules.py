@@ -2,11 +2,8 @@
 
 import pytest
 
-from splitbrain import Environment
 from splitbrain.proofs import RefusedError, attempt, prove
-from splitbrain.proofs.at_rest import attempt as rest_attempt
 from splitbrain.proofs.trusted.encoding import encode
-from splitbrain.proofs.trusted.quiescence import encode_rest
 from tests.proofs.support import load
 
 MODEL = """
@@ -37,14 +34,9 @@ def no_leader(nodes):
     "No node leads."
     return not any(node.leads for node in nodes)
 
-@at_rest()
-def no_lasting_leader(nodes):
-    "No node keeps leading."
-    return not any(node.leads for node in nodes)
-
 @frozen
 class Base(Protocol):
-    properties = (no_leader, no_lasting_leader)
+    properties = (no_leader,)
     pins: bool = False
 
     def processes(self):
@@ -82,8 +74,6 @@ WRONG_ROLE = r"Command is sent to a Client.*@upon\(Command\) and s: Client"
 def few_runs(monkeypatch):
     monkeypatch.setattr(attempt, "TEST_STEPS", {2: 60})
     monkeypatch.setattr(attempt, "SAMPLE_STEPS", {2: 10})
-    monkeypatch.setattr(rest_attempt, "_MOST_RUNS", 2)
-    monkeypatch.setattr(rest_attempt, "_TESTED_STATES", 1)
 
 
 @pytest.fixture
@@ -95,14 +85,12 @@ def build(tmp_path):
     return built
 
 
-@pytest.fixture(params=["inferred", "written", "at rest"])
+@pytest.fixture(params=["inferred", "written"])
 def translate(request):
     """The translation alone, which no search or sample precedes."""
 
     def translated(model):
-        invariant, at_rest = model.properties
-        if request.param == "at rest":
-            return encode_rest(model, at_rest, Environment())
+        (invariant,) = model.properties
         return encode(model, invariant, write_back=False, is_extended=request.param == "written")
 
     return translated
@@ -129,17 +117,13 @@ def test_a_message_that_a_parameter_turns_off_needs_no_handler(build, translate)
     assert translate(build(f"Send(s.id, Pin()) if self.pins else {TO_SERVER}"))
 
 
-@pytest.mark.parametrize("name", ["no_leader", "no_lasting_leader"])
-def test_a_real_run_finds_a_reply_to_a_role_without_a_handler(build, name):
+def test_a_real_run_finds_a_reply_to_a_role_without_a_handler(build):
     with pytest.raises(RefusedError, match=WRONG_ROLE):
-        prove(build(reply="Send(src, Command())"), name)
+        prove(build(reply="Send(src, Command())"))
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize(
-    ("name", "verdict"), [("no_leader", "proved"), ("no_lasting_leader", "not proved")]
-)
-def test_a_proof_with_several_roles_states_what_it_assumes(build, name, verdict):
-    report = prove(build(), name)
-    assert (report.verdict, bool(report.proof)) == (verdict, True)
+def test_a_proof_with_several_roles_states_what_it_assumes(build):
+    report = prove(build())
+    assert (report.verdict, bool(report.proof)) == ("proved", True)
     assert "a role without a handler" in "".join(report.scope.excludes)

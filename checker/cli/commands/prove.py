@@ -1,4 +1,4 @@
-"""`splitbrain prove`: prove an invariant for any number of nodes, or examine the quiescent states."""
+"""`splitbrain prove`: prove an invariant for any number of nodes."""
 
 import sys
 from collections.abc import Callable, Iterator
@@ -69,7 +69,7 @@ def _budget_options[F: Callable[..., Any]](function: F) -> F:
     "--nodes",
     type=click.IntRange(1),
     metavar="N",
-    help="Number of nodes, for an @at_rest property.",
+    help="Number of nodes of the ordinary check, which is all that an @at_rest property gets.",
 )
 @click.option(
     "--set", "settings", multiple=True, metavar="NAME=VALUE", help="Set a parameter (repeatable)."
@@ -105,11 +105,9 @@ def prove_command(
     as_json: bool,
     **options: Any,
 ) -> int:
-    """Prove a property with a solver (experimental).
+    """Prove an invariant for any number of nodes, by induction (experimental).
 
-    An invariant is proved for any number of nodes, by induction. For an @at_rest property, the solver
-    can only exclude a quiescent state that violates it, which is no proof. The command uses Z3, and
-    needs the extra `proofs`.
+    The command uses Z3, and needs the extra `proofs`.
     """
     if out is not None:
         if Path(out).suffix != ".proof":
@@ -165,11 +163,9 @@ def _lines(model: str, report: ProofReport, written: list[str]) -> Iterator[str]
     yield from (f"  {line}" for line in (report.reason, *report.notes) if line)
     if report.proof and report.scope:
         yield from _scope_lines(report.scope)
-        yield from _rest_lines(report) if report.nodes else _induction_lines(report)
+        yield from _induction_lines(report)
         yield from (f"Wrote {file}" for file in written)
         yield "Proofs are experimental."
-    elif report.nodes:
-        yield from _untracked_lines(report.scope.untracked if report.scope else {})
     elif report.lemma:
         where = f"is not preserved by {report.handler}" if report.handler else "fails initially"
         if not report.counterexample:
@@ -194,12 +190,6 @@ def _induction_lines(report: ProofReport) -> Iterator[str]:
         f"Z3 discharged {counted(report.obligations, 'obligations')}. The translation agreed with"
         f" Python on {counted(report.validated_steps, 'sampled steps')}."
     )
-
-
-def _rest_lines(report: ProofReport) -> Iterator[str]:
-    yield ""
-    events = counted(report.validated_steps, "sampled events")
-    yield f"The translation agreed with Python on {events}."
 
 
 def _scope_lines(scope: Scope) -> Iterator[str]:

@@ -6,7 +6,7 @@ from functools import partial
 import attrs
 
 from splitbrain.proofs.trusted import logic
-from splitbrain.proofs.trusted.logic import FALSE, NO_NODE, NODE, TRUE, Expr
+from splitbrain.proofs.trusted.logic import FALSE, NODE, TRUE, Expr
 from splitbrain.proofs.trusted.paths import Context, DeadEndError, ImpossibleError
 from splitbrain.proofs.trusted.values import (
     Arithmetic,
@@ -117,7 +117,7 @@ def concatenate(parts: Iterable[Elements]) -> Elements:
         return tuple(value for part in parts if isinstance(part, tuple) for value in part)
     bags = [as_bag(part) for part in parts]
     items = tuple(item for bag in bags for item in bag.items)
-    return Bag(object, items, all(bag.exact for bag in bags), joined=tuple(parts))
+    return Bag(object, items, all(bag.exact for bag in bags))
 
 
 def transform(cx: Context, elements: Elements, function: Callable[[Value], Elements]) -> Bag:
@@ -208,20 +208,6 @@ def element_for(cx: Context, keyed: Bag, process: Expr) -> Value:
         if cx.branch(item.condition):
             return item.value
     raise DeadEndError
-
-
-def written_out(cx: Context, bag: Bag) -> list[Item] | None:
-    """Return items without variables for a bag whose items range over one process at most."""
-    items = []
-    for item in bag.items:
-        if not item.variables:
-            items.append(item)
-            continue
-        if [each.sort() for each in item.variables] != [NODE]:
-            return None
-        for process in (NO_NODE, *map(cx.processes.term, cx.processes.fixed)):
-            items.append(attrs.evolve(_with_variables(item, [process]), variables=()))
-    return items if bag.exact and cx.processes.is_complete else None
 
 
 def process_term(cx: Context, value: Value) -> Expr | None:

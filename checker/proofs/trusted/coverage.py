@@ -21,14 +21,12 @@ DISK_FAULTS = ("disk-lost", "disk-damaged", "disk-failed")
 DISK_BUDGETS = ("lost_disks", "damaged_disks", "failed_disks")
 
 
-def check_property(prop: Property, kind: str, *, allows_histories: bool = False) -> None:
-    """Raise RefusedError unless a property is of this kind, and reads only what a proof can."""
-    if prop.kind != kind:
-        problem = f"is not an @{kind}, but proofs support only @invariant and @at_rest properties"
+def check_property(prop: Property, *, allows_histories: bool) -> None:
+    """Raise RefusedError unless a property is an invariant, and reads only what a proof can."""
+    if prop.kind != "invariant":
+        problem = "is not an @invariant, but proofs support only invariants"
     elif prop.words:
         problem = f"reads {prop.words[0]}, but proofs support only properties over views"
-    elif prop.folds and kind == "at_rest":
-        problem = "reads a history, but proofs support only @at_rest properties over views"
     elif prop.folds and not allows_histories:
         problem = (
             "reads a history, about which no lemmas are inferred, and no shipped proof covers this"

@@ -94,7 +94,7 @@ def encode(
 
     interrupt, is_extended: see `Context`.
     """
-    check_property(prop, "invariant", allows_histories=is_extended)
+    check_property(prop, allows_histories=is_extended)
     audit = Audit(model)
     audit.check_property(prop)
     table = covered_handlers(model)

@@ -1,7 +1,6 @@
 """What a handler receives and what a property sees, in an arbitrary state of the cluster."""
 
 from collections.abc import Callable, Iterator
-from typing import Protocol
 
 from splitbrain.proofs.trusted import bags, operators
 from splitbrain.proofs.trusted.audit import is_one_of
@@ -11,24 +10,11 @@ from splitbrain.proofs.trusted.paths import Context, DeadEndError
 from splitbrain.proofs.trusted.refusal import RefusedError
 from splitbrain.proofs.trusted.source import location_of
 from splitbrain.proofs.trusted.values import RecordValue, Replies, Term, Unknown, Value
+from splitbrain.proofs.trusted.vocabulary import Vocabulary
 from splitbrain.spec.inspection.annotations import signature_of
 from splitbrain.spec.protocol import Handler, Outcome
 from splitbrain.spec.roles import belongs, roles_of
 from splitbrain.spec.signatures import takes_model
-
-
-class LocalStates(Protocol):
-    """The symbols for the processes of a cluster."""
-
-    #: The class of the local state for each kind of process.
-    roles: dict[str, type]
-
-    @property
-    def up(self) -> Callable[[Expr], Expr]:
-        """The relation that a process has not crashed."""
-
-    def state(self, cx: Context, cls: type, process: Expr) -> RecordValue:
-        """Return the local state of a process."""
 
 
 def expect(cx: Context, value: Value, cls: type | None, what: str) -> RecordValue:
@@ -57,7 +43,7 @@ def is_enabled(interpreter: Interpreter, handler: Handler, state: RecordValue) -
     return operators.is_true(interpreter.cx, enabled)
 
 
-def reply_of(interpreter: Interpreter, states: LocalStates, handler: Handler, peer: Expr) -> Value:
+def reply_of(interpreter: Interpreter, states: Vocabulary, handler: Handler, peer: Expr) -> Value:
     """Return a peer's reply to a poll or meeting. The path ends if it has none."""
     cx = interpreter.cx
     cls = states.roles[kind_of(cx, peer)]
@@ -74,7 +60,7 @@ def reply_of(interpreter: Interpreter, states: LocalStates, handler: Handler, pe
 
 def poll_replies(
     interpreter: Interpreter,
-    states: LocalStates,
+    states: Vocabulary,
     handler: Handler,
     poller: RecordValue,
     is_heard: Callable[[Expr], Expr],
@@ -107,7 +93,7 @@ def partner_outcomes(
         yield result
 
 
-def view_of(interpreter: Interpreter, states: LocalStates, process: Expr) -> RecordValue:
+def view_of(interpreter: Interpreter, states: Vocabulary, process: Expr) -> RecordValue:
     """Return the view of a process."""
     cx = interpreter.cx
     cx.in_view = cx.in_goal

@@ -168,11 +168,10 @@ class Interpreter:
     def _parameter(self, name: str) -> Value:
         instance = self.model.instance
         if name == "nodes":
-            return instance.nodes if self.cx.processes.is_complete else Arithmetic(logic.NODES)
+            return Arithmetic(logic.NODES)
         field = attrs.fields_dict(type(instance))[name]
         is_derived = getattr(field.default, "takes_self", False) or field.converter
-        is_computed = (is_derived or not field.init) and not self.cx.processes.is_complete
-        if is_computed or not is_stored(type(instance), name):
+        if is_derived or not field.init or not is_stored(type(instance), name):
             raise RefusedError(
                 self.cx.location,
                 f"the parameter {name} is computed, so it may depend on the number of nodes: compute"

@@ -11,7 +11,7 @@ import z3
 from splitbrain.proofs.trusted import bags, logic, operators, sizes
 from splitbrain.proofs.trusted.bags import Elements, elements_of
 from splitbrain.proofs.trusted.operators import as_value, class_of, narrow, truth
-from splitbrain.proofs.trusted.paths import Context, DeadEndError, ImpossibleError
+from splitbrain.proofs.trusted.paths import Context, DeadEndError
 from splitbrain.proofs.trusted.values import (
     Arithmetic,
     Bag,
@@ -49,34 +49,8 @@ def _len(cx: Context, value: Value, /) -> Value:
         return len(value)
     value = value.pairs if isinstance(value, Replies) else value
     if isinstance(value, Bag):
-        return _size(cx, value)
+        return sizes.size_of(cx, value)
     return cx.unknown(value, raises="by type")
-
-
-def _size(cx: Context, bag: Bag) -> Value:
-    """In a cluster of a given size, more collections can be counted."""
-    if cx.processes.is_complete and bag.joined:
-        lengths = [_len(cx, part) for part in bag.joined]
-        return reduce(partial(operators.binary, cx, operator.add), lengths)
-    if cx.processes.is_complete and is_set(bag) and bags.members_of(cx, bag) is None:
-        return _distinct_count(cx, bag) or sizes.size_of(cx, bag)
-    return sizes.size_of(cx, bag)
-
-
-def _distinct_count(cx: Context, bag: Bag) -> Arithmetic | None:
-    """Count a set of single values, each of which comes from at most one process."""
-    items = bags.written_out(cx, bag)
-    if items is None:
-        return None
-    is_first = []
-    for at, item in enumerate(items):
-        earlier = Bag(tuple, tuple(items[:at]))
-        tests = cx.explore(partial(operators.contains, cx, earlier, item.value))
-        if not all(path.exact for path, _ in tests):
-            return None
-        is_repeated = logic.disjunction(z3.And(path.condition, found) for path, found in tests)
-        is_first.append(z3.If(z3.And(item.condition, z3.Not(is_repeated)), 1, 0))
-    return Arithmetic(z3.Sum([z3.IntVal(0), *is_first]))
 
 
 def _any(cx: Context, values: Value, /) -> Value:
@@ -407,6 +381,4 @@ def id_attribute(cx: Context, process: Term, name: str) -> Value:
     for id in cx.processes.fixed:
         if cx.branch(process.expr == cx.processes.term(id)):
             return getattr(id, name)
-    if cx.processes.is_complete:
-        raise ImpossibleError
     return cx.processes.group if name == "kind" else cx.forget()

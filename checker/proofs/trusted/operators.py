@@ -222,9 +222,6 @@ def binary(cx: Context, op: Operator | None, left: Value, right: Value) -> Value
     right = narrow(cx, right)
     if op is None:
         return cx.unknown(left, right)
-    is_half = op is operator.truediv and type(left) is int and type(right) is int and right == 2
-    if is_half and cx.processes.is_complete and abs(left) <= len(cx.processes.fixed):
-        return Arithmetic(z3.RealVal(left) / 2)
     # The operator % on a string calls `__str__`, which an enum can define.
     if is_plain(left) and is_plain(right) and not (op is operator.mod and type(left) is str):
         return evaluate_plain(cx, op, left, right)

@@ -1,7 +1,5 @@
 """The processes of a model: one group with `nodes` members, and any number of fixed processes."""
 
-from typing import ClassVar
-
 import attrs
 import z3
 
@@ -25,8 +23,6 @@ class Processes:
     group: str
     #: The other processes.
     fixed: tuple[Id, ...]
-    #: Whether there are only the fixed ones.
-    is_complete: ClassVar[bool] = False
 
     @property
     def kinds(self) -> tuple[str, ...]:
@@ -36,7 +32,8 @@ class Processes:
     @property
     def named(self) -> tuple[Id, ...]:
         """The processes that exist for every number of nodes that a proof covers."""
-        return (*self.fixed, *self._first_members())
+        first_members = (Id(self.group, number) for number in range(1, LEAST_NODES + 1))
+        return (*self.fixed, *first_members)
 
     def always_exists(self, id: Id) -> bool:
         """Whether an id is one of the `named` processes."""
@@ -56,20 +53,3 @@ class Processes:
     def distinctness(self) -> Expr:
         """Return the axiom that the processes that always exist differ from each other."""
         return z3.Distinct(NO_NODE, *map(self.term, self.named))
-
-    def _first_members(self) -> list[Id]:
-        return [Id(self.group, number) for number in range(1, LEAST_NODES + 1)]
-
-
-@attrs.frozen
-class AllProcesses(Processes):
-    """The processes of a cluster of a given size, which are all fixed."""
-
-    is_complete: ClassVar[bool] = True
-
-    def has_kind(self, process: Expr, kind: str) -> Expr:
-        """Return the formula that a term is a process of this kind."""
-        return disjunction(process == self.term(id) for id in self.fixed if id.kind == kind)
-
-    def _first_members(self) -> list[Id]:
-        return []

@@ -28,9 +28,6 @@ def size_of(cx: Context, bag: Bag) -> Value:
     members = bags.members_of(cx, bag)
     if members is None:
         return cx.unknown(bag, raises="never")
-    if cx.processes.is_complete:
-        terms = map(cx.processes.term, cx.processes.fixed)
-        return Arithmetic(z3.Sum([z3.If(members.contains(each), 1, 0) for each in terms]))
     if members.formula.eq(cx.processes.has_kind(members.variable, cx.processes.group)):
         return Arithmetic(NODES)
     return Arithmetic(SIZE, members)

@@ -102,8 +102,6 @@ class Bag:
     #: Each item has one variable, a process, and the collection has exactly one element for each
     #: process that satisfies the condition of some item.
     keyed: bool = False
-    #: The sequences that it consists of, if it was made by joining them.
-    joined: tuple[Value, ...] = ()
 
 
 @attrs.frozen(eq=False)
@@ -209,7 +207,7 @@ def rename(value: Value, pairs: Sequence[tuple[Expr, Expr]]) -> Value:
         case RecordValue():
             return attrs.evolve(value, fields=rename(value.fields, pairs))
         case Bag():
-            return attrs.evolve(value, items=rename(value.items, pairs), joined=())
+            return attrs.evolve(value, items=rename(value.items, pairs))
         case Item(variables, condition, element):
             return Item(variables, substitute(condition, pairs), rename(element, pairs))
         case Replies(bag):
