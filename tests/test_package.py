@@ -2,6 +2,7 @@
 
 import os
 import re
+import runpy
 import shutil
 import subprocess
 import sys
@@ -16,7 +17,7 @@ RUN = "import sys; from splitbrain.cli.main import run; sys.exit(run(sys.argv[1:
 
 
 @pytest.mark.smoke
-def test_every_package_is_listed_for_installation():
+def test_every_package_is_found_for_installation(monkeypatch):
     setup = ConfigParser()
     setup.read(ROOT / "setup.cfg")
     folders = dict(
@@ -29,7 +30,11 @@ def test_every_package_is_listed_for_installation():
     }
     for file in (ROOT / "deployments").glob("*/__init__.py"):
         assert file.parent.relative_to(ROOT).as_posix() in folders.values()
-    assert set(setup["options"]["packages"].split()) == found
+    arguments = {}
+    monkeypatch.setattr(pytest.importorskip("setuptools"), "setup", arguments.update)
+    monkeypatch.chdir(ROOT)
+    runpy.run_path("setup.py")
+    assert set(arguments["packages"]) == found
 
 
 @pytest.mark.smoke
@@ -68,10 +73,10 @@ def test_the_sdist_has_every_tracked_file_and_no_build_results(tracked_files, tm
     for name in tracked_files | build_results:
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).touch()
-    for name in ("MANIFEST.in", "pyproject.toml", "setup.cfg"):
+    for name in ("MANIFEST.in", "pyproject.toml", "setup.cfg", "setup.py"):
         shutil.copyfile(ROOT / name, tmp_path / name)
 
-    command = [sys.executable, "-c", "import setuptools; setuptools.setup()", "egg_info"]
+    command = [sys.executable, "setup.py", "egg_info"]
     subprocess.run(command, cwd=tmp_path, check=True)
 
     sources = (tmp_path / "splitbrain.egg-info/SOURCES.txt").read_text("utf-8").splitlines()

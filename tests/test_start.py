@@ -145,8 +145,8 @@ print(*sys.modules)
 def test_a_settings_file_loads_only_its_system():
     config = f"--config={ROOT}/examples/elasticsearch-unsafe.yml"
     modules = imported_by("check", "elasticsearch", config, "--engine=reference", "--max-states=1")
-    prefix = "splitbrain.models.systems."
-    assert {name.split(".")[3] for name in modules if name.startswith(prefix)} == {"elasticsearch"}
+    prefix = "splitbrain.systems."
+    assert {name.split(".")[2] for name in modules if name.startswith(prefix)} == {"elasticsearch"}
 
 
 def test_regress_reads_only_the_catalogue_of_a_named_model(monkeypatch):

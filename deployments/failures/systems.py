@@ -13,7 +13,7 @@ from splitbrain.loading.registry import Model, find_installed
 
 GROUP = "splitbrain.systems"
 #: The shipped models without a failure table whose files are read, and the modules that read them.
-_READERS = {"patroni": "splitbrain.models.systems.patroni"}
+_READERS = {"patroni": "splitbrain.systems.patroni"}
 
 
 def readers_without_table() -> dict[str, ModuleType]:

@@ -88,7 +88,7 @@ def test_every_message_in_a_log_line_finds_its_rows_and_rules(guide):
 def test_the_settings_of_the_pitfalls_are_listed():
     for guide in installed_guides():
         assert guide.settings.keys() <= guide.rules.keys()
-        module = sys.modules.get(f"splitbrain.models.systems.{guide.name}.pitfalls")
+        module = sys.modules.get(f"splitbrain.systems.{guide.name}.pitfalls")
         for pitfall in getattr(module, "_PITFALLS", ()):
             assert {*pitfall.names.split()} <= {*guide.settings[pitfall.rule]}
 

@@ -27,8 +27,8 @@ from splitbrain.configuration.settings import (
 from splitbrain.configuration.sources import MOST_BYTES
 from splitbrain.configuration.versions import Evidence, possible
 from splitbrain.errors import ConfigurationError, UsageError
-from splitbrain.models.systems.elasticsearch.spec import SYSTEM as ELASTICSEARCH
 from splitbrain.spec.releases import EVER
+from splitbrain.systems.elasticsearch.spec import SYSTEM as ELASTICSEARCH
 from tests.support.systems import SYSTEMS, configured, read_documents
 
 #: A system that knows every name, so that any text can be looked at.

@@ -31,7 +31,7 @@ from tests.failures.ledger import SYSTEM
 from tests.failures.scripted import PLACE, finding, judged, ledger
 from tests.systems.etcd.etcd_servers import Members
 
-etcd_runbook = partial(read_runbook, "splitbrain.models.systems.etcd")
+etcd_runbook = partial(read_runbook, "splitbrain.systems.etcd")
 NO_CONTAINERS = Cluster(())
 CONTAINERS = SimpleNamespace(servers=[SimpleNamespace(contained=True, place=PLACE)], guesses=())
 
@@ -232,7 +232,7 @@ def test_findings_that_one_part_of_a_fix_resolves_do_not_wait_for_each_other():
 
 
 def test_an_error_without_its_own_part_belongs_to_the_part_without_an_error():
-    runbook = read_runbook("splitbrain.models.systems.redis")
+    runbook = read_runbook("splitbrain.systems.redis")
     parts = runbook.for_changes("redis-cluster", {"ephemeral": False, "can_replicate": "yes"})
     empty = advised("redis/empty-restart", "restart data-loss", "error")
     password = advised("redis/replication-auth", "node-down data-loss", "error", denies=NO_COPY)
@@ -252,7 +252,7 @@ def test_a_fix_that_moves_no_data_does_not_resolve_unsaved_data():
 
 
 def test_a_part_of_a_fix_that_needs_no_restart_precedes_the_move_of_the_data():
-    runbook = read_runbook("splitbrain.models.systems.mongodb")
+    runbook = read_runbook("splitbrain.systems.mongodb")
     parts = runbook.for_changes("mongodb", {"ephemeral": "none", "w": "majority"})
     error = advised("mongodb/weak-write-concern", "restart data-loss", "error")
     _, (own,) = in_safe_order([table(error, STORAGE, fix=VerifiedFix((), (), procedures=parts))])

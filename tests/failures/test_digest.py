@@ -13,8 +13,8 @@ from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.health import MEMBER_DOWN, Health
 from splitbrain.configuration.rules.assumptions import with_denial
 from splitbrain.failures.single_search import configuration_of
-from splitbrain.models.systems.etcd.denials import DENIALS as ETCD_DENIALS
-from splitbrain.models.systems.zookeeper.denials import DENIALS as ZOOKEEPER_DENIALS
+from splitbrain.systems.etcd.denials import DENIALS as ETCD_DENIALS
+from splitbrain.systems.zookeeper.denials import DENIALS as ZOOKEEPER_DENIALS
 from tests.failures.scripted import THREE, UNSYNCED, finding, judged, ledger, when
 from tests.support import systems
 

@@ -21,7 +21,7 @@ NO_COST = "No other cell gets worse"
 
 
 def verified(system, model, changes, cost=()):
-    runbook = read_runbook(f"splitbrain.models.systems.{system}")
+    runbook = read_runbook(f"splitbrain.systems.{system}")
     procedures = runbook.for_changes(model, changes)
     return VerifiedFix((Fix(changes, "edit", PLACE),), cost, procedures=procedures)
 

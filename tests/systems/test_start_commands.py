@@ -3,7 +3,7 @@
 import pytest
 import yaml
 
-from splitbrain.models.systems.redis.data import effective
+from splitbrain.systems.redis.data import effective
 from tests.support.systems import audited, write
 from tests.systems.kafka.deployments import brokers, compose, kraft
 

@@ -46,7 +46,6 @@ from splitbrain.cli.reports.progress import Ticker
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import find
 from splitbrain.migrations.variants import find_stored
-from splitbrain.search.checkpoints.policy import DEFAULT_INTERVAL_SECONDS
 from splitbrain.search.request import SearchRequest
 
 if TYPE_CHECKING:
@@ -84,7 +83,7 @@ Search = Callable[..., Report]
 @click.option(
     "--checkpoint-every",
     type=SecondsType(),
-    help=f"Interval between checkpoints.  [default: {DEFAULT_INTERVAL_SECONDS:g}]",
+    hidden=True,
 )
 @click.option(
     "--resume",

@@ -93,8 +93,7 @@ _OPTIONS = [
         "--engine",
         type=click.Choice(["auto", "table", "reference"]),
         default="auto",
-        show_default=True,
-        help="Search engine; auto starts with reference and switches to table for large searches.",
+        hidden=True,
     ),
     click.option(
         "--workers",
@@ -118,8 +117,7 @@ _OPTIONS = [
         "--auto-reduce",
         "reduce_when_large",
         is_flag=True,
-        help="Apply the reductions once the search proves large. This is the default when check"
-        " runs a breadth-first search; --no-reduce gives plain state counts.",
+        hidden=True,
     ),
     click.option(
         "--cache/--no-cache",

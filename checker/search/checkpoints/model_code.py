@@ -70,8 +70,7 @@ class ModelCode:
 
     def _read_loaded_files(self) -> None:
         for module, file in model_files(self._model).items():
-            # Configuration readers only choose parameters, and those are compared by value.
-            if module in self._seen or module.startswith("splitbrain.models.systems"):
+            if module in self._seen:
                 continue
             self._seen.add(module)
             source = _read(Path(file))

@@ -11,14 +11,14 @@ from splitbrain.configuration.scenarios import (
     Violation,
 )
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.consul.scenarios import (
+from splitbrain.systems.consul.scenarios import (
     LOSS,
     SPLIT,
     bootstrapping,
     can_split,
     ephemeral,
 )
-from splitbrain.models.systems.consul.settings import EXPECT
+from splitbrain.systems.consul.settings import EXPECT
 
 SEVERAL = "consul/several-bootstraps"
 NEVER = "consul/no-bootstrap"

@@ -9,8 +9,8 @@ from splitbrain.configuration.images import ImageSpec
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Setting, require_variables
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.consul.files import directory, local_config, read
-from splitbrain.models.systems.consul.settings import EXPECT
+from splitbrain.systems.consul.files import directory, local_config, read
+from splitbrain.systems.consul.settings import EXPECT
 
 IMAGE = ImageSpec(
     r"(?:.*/)?bitnami\w*[/-]consul",

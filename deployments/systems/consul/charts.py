@@ -19,10 +19,10 @@ from splitbrain.configuration.settings import (
     Workload,
     integer,
 )
-from splitbrain.models.systems.consul import bitnami
-from splitbrain.models.systems.consul.files import merged, read
-from splitbrain.models.systems.consul.settings import EXPECT, MIN_QUORUM
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.consul import bitnami
+from splitbrain.systems.consul.files import merged, read
+from splitbrain.systems.consul.settings import EXPECT, MIN_QUORUM
 
 #: Values that only HashiCorp's Consul chart has.
 _MARKS = (

@@ -12,20 +12,20 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.consul.bootstrap import format_expectations
-from splitbrain.models.systems.consul import wording
-from splitbrain.models.systems.consul.advice import EPHEMERAL, LEAVES, LEFT_ON, PROMOTED
-from splitbrain.models.systems.consul.empty_mounts import guessed_empty
-from splitbrain.models.systems.consul.facts import ConsulFacts, read_facts
-from splitbrain.models.systems.consul.joining import are_joined
-from splitbrain.models.systems.consul.servers import (
+from splitbrain.spec.releases import release_of
+from splitbrain.systems.consul import wording
+from splitbrain.systems.consul.advice import EPHEMERAL, LEAVES, LEFT_ON, PROMOTED
+from splitbrain.systems.consul.empty_mounts import guessed_empty
+from splitbrain.systems.consul.facts import ConsulFacts, read_facts
+from splitbrain.systems.consul.joining import are_joined
+from splitbrain.systems.consul.servers import (
     expectation,
     is_in_bootstrap_mode,
     literal,
     storage,
 )
-from splitbrain.models.systems.consul.settings import CLEANUP, EXPECT, MIN_QUORUM, SCHEMA
-from splitbrain.models.systems.consul.sizing import count_voters
-from splitbrain.spec.releases import release_of
+from splitbrain.systems.consul.settings import CLEANUP, EXPECT, MIN_QUORUM, SCHEMA
+from splitbrain.systems.consul.sizing import count_voters
 
 
 def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:

@@ -14,12 +14,12 @@ from splitbrain.configuration.rules.quorum import Member, parse_address
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.consul import bitnami
-from splitbrain.models.systems.consul.inputs import JOIN
-from splitbrain.models.systems.consul.launch import OFFICIAL
-from splitbrain.models.systems.consul.output import MEMBERS, PEERS, name_of
-from splitbrain.models.systems.consul.servers import enabled, membership, servers_of
-from splitbrain.models.systems.consul.settings import CLEANUP, MIN_QUORUM, SCHEMA
+from splitbrain.systems.consul import bitnami
+from splitbrain.systems.consul.inputs import JOIN
+from splitbrain.systems.consul.launch import OFFICIAL
+from splitbrain.systems.consul.output import MEMBERS, PEERS, name_of
+from splitbrain.systems.consul.servers import enabled, membership, servers_of
+from splitbrain.systems.consul.settings import CLEANUP, MIN_QUORUM, SCHEMA
 
 
 @frozen(kw_only=True)

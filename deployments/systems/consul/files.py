@@ -20,9 +20,9 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
 from splitbrain.host import ospath
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.consul.role_values import with_role_values
-from splitbrain.models.systems.consul.settings import ADDRESSES, AUTO_JOIN, EXPECT, JOINS, SCHEMA
-from splitbrain.models.systems.consul.templates import for_server
+from splitbrain.systems.consul.role_values import with_role_values
+from splitbrain.systems.consul.settings import ADDRESSES, AUTO_JOIN, EXPECT, JOINS, SCHEMA
+from splitbrain.systems.consul.templates import for_server
 
 EXTENSIONS = (".hcl", ".json")
 #: The release archive holds only the program. HashiCorp's package sets only `data_dir`.

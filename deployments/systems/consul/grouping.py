@@ -15,11 +15,11 @@ from splitbrain.configuration.settings import DEFINITIONS, Guess, Platform
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
 from splitbrain.host.ospath import Path, commonpath
-from splitbrain.models.systems.consul.empty_mounts import on_host
-from splitbrain.models.systems.consul.files import is_server
-from splitbrain.models.systems.consul.launch import CLIENT, absent_folder
-from splitbrain.models.systems.consul.run_consul import with_sizes
-from splitbrain.models.systems.consul.servers import (
+from splitbrain.systems.consul.empty_mounts import on_host
+from splitbrain.systems.consul.files import is_server
+from splitbrain.systems.consul.launch import CLIENT, absent_folder
+from splitbrain.systems.consul.run_consul import with_sizes
+from splitbrain.systems.consul.servers import (
     addresses,
     are_addressed,
     expectation,
@@ -28,7 +28,7 @@ from splitbrain.models.systems.consul.servers import (
     membership,
     unmatched_joins,
 )
-from splitbrain.models.systems.consul.settings import SCHEMA
+from splitbrain.systems.consul.settings import SCHEMA
 
 _TEMPLATE = re.compile(r"\.(?:j2|erb|te?mpl(?:ate)?|t?f?tpl)$")
 #: Limit on the servers in bootstrap mode that other servers are compared with.

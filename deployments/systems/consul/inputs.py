@@ -9,8 +9,8 @@ from splitbrain.configuration.formats.tree import load
 from splitbrain.configuration.process import Files, Process
 from splitbrain.configuration.settings import Document, Setting
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.consul.files import plain_nodes, recognise
-from splitbrain.models.systems.consul.output import PEERS
+from splitbrain.systems.consul.files import plain_nodes, recognise
+from splitbrain.systems.consul.output import PEERS
 
 JOIN = "consul join"
 _LAUNCHERS = (".tf", ".conf", ".ini", ".j2", ".erb", ".tpl", ".tmpl", ".yml", ".yaml")

@@ -7,7 +7,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.rules.reachability import is_remote_ip
 from splitbrain.configuration.settings import Platform
-from splitbrain.models.systems.consul.servers import addresses, are_addressed, joins
+from splitbrain.systems.consul.servers import addresses, are_addressed, joins
 
 _LITERAL = re.compile(r"[\w.:-]+")
 

@@ -24,9 +24,9 @@ from splitbrain.configuration.settings import Document, Guess, Setting, require_
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
-from splitbrain.models.systems.consul import bitnami, hashi_up, optional_flags, run_consul
-from splitbrain.models.systems.consul.empty_mounts import emptied, guessed_empty, on_host
-from splitbrain.models.systems.consul.files import (
+from splitbrain.systems.consul import bitnami, hashi_up, optional_flags, run_consul
+from splitbrain.systems.consul.empty_mounts import emptied, guessed_empty, on_host
+from splitbrain.systems.consul.files import (
     EXTENSIONS,
     directory,
     inline,
@@ -36,7 +36,7 @@ from splitbrain.models.systems.consul.files import (
     merged,
     read,
 )
-from splitbrain.models.systems.consul.settings import EXPECT, JOINS, OTHER_EXTENSION, switch
+from splitbrain.systems.consul.settings import EXPECT, JOINS, OTHER_EXTENSION, switch
 
 CLIENT = "a client agent"
 #: The entry point takes `agent` for `consul agent`.

@@ -18,9 +18,9 @@ from splitbrain.configuration.rules.reachability import is_bridged, is_loopback,
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import items, unfilled
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.consul import pitfalls
-from splitbrain.models.systems.consul.empty_mounts import guessed_empty
-from splitbrain.models.systems.consul.servers import (
+from splitbrain.systems.consul import pitfalls
+from splitbrain.systems.consul.empty_mounts import guessed_empty
+from splitbrain.systems.consul.servers import (
     enabled,
     expectation,
     joins,
@@ -28,7 +28,7 @@ from splitbrain.models.systems.consul.servers import (
     own_address,
     servers_of,
 )
-from splitbrain.models.systems.consul.settings import ADDRESSES, JOINS, SCHEMA
+from splitbrain.systems.consul.settings import ADDRESSES, JOINS, SCHEMA
 
 _PEER_PORT = re.compile(r"ports\.(?:server|serf_lan)")
 _QUORUM_PROBES = r"(?s)status/leader.*grep|raft list-peers"

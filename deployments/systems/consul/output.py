@@ -29,7 +29,7 @@ from splitbrain.configuration.observations import (
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.symptoms import contradiction
-from splitbrain.models.systems.consul.settings import CLEANUP, MIN_QUORUM
+from splitbrain.systems.consul.settings import CLEANUP, MIN_QUORUM
 from splitbrain.traces.characters import printable
 
 #: The fragments that map the addresses of voters, or of all servers, to their names.

@@ -18,8 +18,8 @@ from splitbrain.configuration.rules.pitfalls import (
 )
 from splitbrain.configuration.rules.reachability import extra_interface, is_bridged, is_machine
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.models.systems.consul.servers import joins
-from splitbrain.models.systems.consul.settings import ADDRESSES
+from splitbrain.systems.consul.servers import joins
+from splitbrain.systems.consul.settings import ADDRESSES
 
 _PLACEHOLDER = re.compile(r"[A-Z_]*IP[A-Z_]*\d*")
 _PITFALLS = (

@@ -10,8 +10,8 @@ from splitbrain.configuration.process import Files, Process
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.consul.files import EXTENSIONS, directory, is_server, merged, read
-from splitbrain.models.systems.consul.launch import is_rebuild
+from splitbrain.systems.consul.files import EXTENSIONS, directory, is_server, merged, read
+from splitbrain.systems.consul.launch import is_rebuild
 
 _DIRECTORIES = ("/consul/config", "/etc/consul.d", "/etc/consul")
 

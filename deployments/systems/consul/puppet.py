@@ -11,8 +11,8 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.vagrant.puppet import CLASS
 from splitbrain.configuration.pods import version_of
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.consul.files import is_server, merged
-from splitbrain.models.systems.consul.launch import parse_flags
+from splitbrain.systems.consul.files import is_server, merged
+from splitbrain.systems.consul.launch import parse_flags
 
 KIND = f"{CLASS}consul"
 

@@ -11,8 +11,8 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Guess, Platform, Setting
-from splitbrain.models.systems.consul.files import directory, is_server, merged, read
-from splitbrain.models.systems.consul.settings import CLEANUP, EXPECT
+from splitbrain.systems.consul.files import directory, is_server, merged, read
+from splitbrain.systems.consul.settings import CLEANUP, EXPECT
 
 PROGRAM = "run-consul"
 _SIZE = "the size of its group of machines"

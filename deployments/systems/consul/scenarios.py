@@ -33,7 +33,7 @@ from splitbrain.configuration.scenarios import (
 from splitbrain.configuration.system import Values
 from splitbrain.errors import UsageError
 from splitbrain.models.consul.bootstrap import expectations, format_expectations
-from splitbrain.models.systems.consul.settings import EXPECT
+from splitbrain.systems.consul.settings import EXPECT
 
 Expects = tuple[int, ...]
 Properties = dict[Question, tuple[str, ...]]

@@ -13,8 +13,8 @@ from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.rules.reachability import is_remote_ip
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import integer
-from splitbrain.models.systems.consul.files import is_server, join_targets
-from splitbrain.models.systems.consul.settings import (
+from splitbrain.systems.consul.files import is_server, join_targets
+from splitbrain.systems.consul.settings import (
     ADDRESSES,
     AUTO_JOIN,
     EXPECT,

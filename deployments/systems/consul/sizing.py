@@ -12,11 +12,11 @@ from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Platform
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.consul import wording
-from splitbrain.models.systems.consul.facts import ConsulFacts
-from splitbrain.models.systems.consul.files import is_server
-from splitbrain.models.systems.consul.joining import finds_own_replicas
-from splitbrain.models.systems.consul.servers import (
+from splitbrain.systems.consul import wording
+from splitbrain.systems.consul.facts import ConsulFacts
+from splitbrain.systems.consul.files import is_server
+from splitbrain.systems.consul.joining import finds_own_replicas
+from splitbrain.systems.consul.servers import (
     enabled,
     expectation,
     is_in_bootstrap_mode,
@@ -25,7 +25,7 @@ from splitbrain.models.systems.consul.servers import (
     own_address,
     unmatched_joins,
 )
-from splitbrain.models.systems.consul.settings import ADDRESSES, JOINS
+from splitbrain.systems.consul.settings import ADDRESSES, JOINS
 
 
 def count_voters(facts: ConsulFacts, given: Values) -> Value:

@@ -5,7 +5,7 @@ from functools import partial
 from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
-from splitbrain.models.systems.consul import (
+from splitbrain.systems.consul import (
     advice,
     bitnami,
     charts,
@@ -18,20 +18,20 @@ from splitbrain.models.systems.consul import (
     puppet,
     run_consul,
 )
-from splitbrain.models.systems.consul.checks import checks
-from splitbrain.models.systems.consul.denials import DENIALS
-from splitbrain.models.systems.consul.grouping import grouping
-from splitbrain.models.systems.consul.launch import (
+from splitbrain.systems.consul.checks import checks
+from splitbrain.systems.consul.denials import DENIALS
+from splitbrain.systems.consul.grouping import grouping
+from splitbrain.systems.consul.launch import (
     OFFICIAL,
     OTHER,
     PROGRIUM,
     SUBCOMMANDS,
     launch,
 )
-from splitbrain.models.systems.consul.scenarios import FACTS, scenarios
-from splitbrain.models.systems.consul.servers import membership
-from splitbrain.models.systems.consul.settings import SCHEMA
-from splitbrain.models.systems.consul.sizing import evident_size
+from splitbrain.systems.consul.scenarios import FACTS, scenarios
+from splitbrain.systems.consul.servers import membership
+from splitbrain.systems.consul.settings import SCHEMA
+from splitbrain.systems.consul.sizing import evident_size
 
 SYSTEM = SystemSpec(
     title="Consul",

@@ -9,9 +9,9 @@ from splitbrain.configuration.diagnostics import InputError, Place, UnknownValue
 from splitbrain.configuration.rules.quorum import Member
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Guess, Setting
-from splitbrain.models.systems.consul.facts import ConsulFacts
-from splitbrain.models.systems.consul.servers import joins, storage, unmatched_joins
-from splitbrain.models.systems.consul.settings import EXPECT
+from splitbrain.systems.consul.facts import ConsulFacts
+from splitbrain.systems.consul.servers import joins, storage, unmatched_joins
+from splitbrain.systems.consul.settings import EXPECT
 from splitbrain.traces.wording.scope import amount
 
 ANY_JOINED = Choice(

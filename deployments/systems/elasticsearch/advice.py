@@ -15,8 +15,8 @@ from splitbrain.configuration.rules.assumptions import (
 from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.pitfalls import Pitfall, harmful, one_of
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.models.systems.elasticsearch import hosts, network, pitfalls
-from splitbrain.models.systems.elasticsearch.nodes import (
+from splitbrain.systems.elasticsearch import hosts, network, pitfalls
+from splitbrain.systems.elasticsearch.nodes import (
     eligible,
     ephemeral,
     may_be_eligible,

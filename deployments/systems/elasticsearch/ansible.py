@@ -6,8 +6,8 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.declarations import mark_placeholders
 from splitbrain.configuration.settings import Document, Workload
-from splitbrain.models.systems.elasticsearch.images import substituted
-from splitbrain.models.systems.elasticsearch.output import flatten
+from splitbrain.systems.elasticsearch.images import substituted
+from splitbrain.systems.elasticsearch.output import flatten
 
 _NOTES = ("the Ansible role writes es_config as the settings file",)
 

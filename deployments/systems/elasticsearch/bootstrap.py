@@ -13,9 +13,9 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, Unknown
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
 from splitbrain.models.elasticsearch_zen2.topology import Numbers
-from splitbrain.models.systems.elasticsearch import hosts, names
-from splitbrain.models.systems.elasticsearch.nodes import in_container
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA, listed
+from splitbrain.systems.elasticsearch import hosts, names
+from splitbrain.systems.elasticsearch.nodes import in_container
+from splitbrain.systems.elasticsearch.settings import SCHEMA, listed
 from splitbrain.traces.characters import printable
 
 _HOST_NAME = ("${metadata.name}", "${HOSTNAME}")

@@ -12,11 +12,11 @@ from splitbrain.configuration.discovery.charts import INSTALLED
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.pods import OPERATOR_STEPS, persistence
 from splitbrain.configuration.settings import Setting, Workload
-from splitbrain.models.systems.elasticsearch import names
-from splitbrain.models.systems.elasticsearch.operators import read_resource
-from splitbrain.models.systems.elasticsearch.output import flatten
-from splitbrain.models.systems.elasticsearch.pods import NodeSet
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.elasticsearch import names
+from splitbrain.systems.elasticsearch.operators import read_resource
+from splitbrain.systems.elasticsearch.output import flatten
+from splitbrain.systems.elasticsearch.pods import NodeSet
 from splitbrain.traces.characters import printable
 
 _ELASTIC = {

@@ -8,12 +8,12 @@ from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.health import facts_of
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.elasticsearch import data_nodes, wording, zen, zen2
-from splitbrain.models.systems.elasticsearch.advice import one_voter
-from splitbrain.models.systems.elasticsearch.facts import ElasticsearchFacts, read_facts
-from splitbrain.models.systems.elasticsearch.nodes import standalone
-from splitbrain.models.systems.elasticsearch.output import health_of
-from splitbrain.models.systems.elasticsearch.releases import is_older_than
+from splitbrain.systems.elasticsearch import data_nodes, wording, zen, zen2
+from splitbrain.systems.elasticsearch.advice import one_voter
+from splitbrain.systems.elasticsearch.facts import ElasticsearchFacts, read_facts
+from splitbrain.systems.elasticsearch.nodes import standalone
+from splitbrain.systems.elasticsearch.output import health_of
+from splitbrain.systems.elasticsearch.releases import is_older_than
 
 
 def checks(cluster: Cluster, given: Values) -> Sequence[CheckSpec]:

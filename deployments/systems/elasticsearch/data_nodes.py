@@ -10,9 +10,9 @@ from splitbrain.configuration.rules.runner import unchecked
 from splitbrain.configuration.scenarios import TWO_DOWN
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.system import CheckSpec
-from splitbrain.models.systems.elasticsearch import wording
-from splitbrain.models.systems.elasticsearch.facts import ElasticsearchFacts
-from splitbrain.models.systems.elasticsearch.nodes import eligible, ephemeral, holds_data
+from splitbrain.systems.elasticsearch import wording
+from splitbrain.systems.elasticsearch.facts import ElasticsearchFacts
+from splitbrain.systems.elasticsearch.nodes import eligible, ephemeral, holds_data
 
 #: all_copies_fail: the rows in which every data node can be down, as in "host-down,two-down".
 FACTS = {"shard_copies": 2, "ephemeral_copies": 0, "all_copies_fail": ""}

@@ -15,10 +15,10 @@ from splitbrain.configuration.health import facts_of
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Document, Platform, Setting, require_variables
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.elasticsearch import bootstrap, hosts
-from splitbrain.models.systems.elasticsearch.distribution import ANY_RELEASE, ASSUMED
-from splitbrain.models.systems.elasticsearch.grouping import PACKAGE
-from splitbrain.models.systems.elasticsearch.names import (
+from splitbrain.systems.elasticsearch import bootstrap, hosts
+from splitbrain.systems.elasticsearch.distribution import ANY_RELEASE, ASSUMED
+from splitbrain.systems.elasticsearch.grouping import PACKAGE
+from splitbrain.systems.elasticsearch.names import (
     CLIENT,
     CLUSTER,
     HOSTS,
@@ -29,16 +29,16 @@ from splitbrain.models.systems.elasticsearch.names import (
     PROVIDERS,
     TYPE,
 )
-from splitbrain.models.systems.elasticsearch.nodes import eligible, in_container, storage
-from splitbrain.models.systems.elasticsearch.output import (
+from splitbrain.systems.elasticsearch.nodes import eligible, in_container, storage
+from splitbrain.systems.elasticsearch.output import (
     CAT_NODES,
     CLUSTER_SETTINGS,
     DATA_ROW,
     voters_of,
 )
-from splitbrain.models.systems.elasticsearch.releases import is_opensearch, runs_zen2
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA, known, listed, reject_misplaced
-from splitbrain.models.systems.elasticsearch.voters import Voters, count, is_deployed
+from splitbrain.systems.elasticsearch.releases import is_opensearch, runs_zen2
+from splitbrain.systems.elasticsearch.settings import SCHEMA, known, listed, reject_misplaced
+from splitbrain.systems.elasticsearch.voters import Voters, count, is_deployed
 
 #: The parameter of the Zen model that replaces the setting.
 QUORUM = "minimum_master_nodes"

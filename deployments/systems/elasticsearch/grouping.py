@@ -14,9 +14,9 @@ from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Document, Platform, Setting, Workload
 from splitbrain.configuration.sources import Source, variant_of
 from splitbrain.configuration.system import Grouping
-from splitbrain.models.systems.elasticsearch import bootstrap, hosts
-from splitbrain.models.systems.elasticsearch.distribution import ANY_RELEASE
-from splitbrain.models.systems.elasticsearch.names import (
+from splitbrain.systems.elasticsearch import bootstrap, hosts
+from splitbrain.systems.elasticsearch.distribution import ANY_RELEASE
+from splitbrain.systems.elasticsearch.names import (
     DATA_PATH,
     EXPECTED,
     EXPECTED_MASTERS,
@@ -26,14 +26,14 @@ from splitbrain.models.systems.elasticsearch.names import (
     RECOVER_MASTERS,
     TYPE,
 )
-from splitbrain.models.systems.elasticsearch.nodes import (
+from splitbrain.systems.elasticsearch.nodes import (
     eligible,
     in_container,
     membership,
     storage,
 )
-from splitbrain.models.systems.elasticsearch.releases import is_older_than, release
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA
+from splitbrain.systems.elasticsearch.releases import is_older_than, release
+from splitbrain.systems.elasticsearch.settings import SCHEMA
 
 PACKAGE = "package"
 #: Those of the server, of its images, and of the example in the stock file.

@@ -10,10 +10,10 @@ from splitbrain.configuration.rules.assumptions import APART, NO_KNOWN_EFFECT
 from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Setting, items, unfilled
-from splitbrain.models.systems.elasticsearch.names import ADDRESSES, HOSTS, NAME, PORTS
-from splitbrain.models.systems.elasticsearch.releases import runs_zen2
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA, known
-from splitbrain.models.systems.elasticsearch.settings import listed as parse_list
+from splitbrain.systems.elasticsearch.names import ADDRESSES, HOSTS, NAME, PORTS
+from splitbrain.systems.elasticsearch.releases import runs_zen2
+from splitbrain.systems.elasticsearch.settings import SCHEMA, known
+from splitbrain.systems.elasticsearch.settings import listed as parse_list
 from splitbrain.traces.characters import printable
 
 HOST = re.compile(

@@ -18,10 +18,10 @@ from splitbrain.configuration.images import ImageSpec, tag_version
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting, require_variables
 from splitbrain.configuration.system import CommandLine
-from splitbrain.models.systems.elasticsearch import names
-from splitbrain.models.systems.elasticsearch.releases import is_opensearch
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA
 from splitbrain.spec.releases import EVER, Release
+from splitbrain.systems.elasticsearch import names
+from splitbrain.systems.elasticsearch.releases import is_opensearch
+from splitbrain.systems.elasticsearch.settings import SCHEMA
 
 _ELASTIC_FILE = "/usr/share/elasticsearch/config/elasticsearch.yml"
 _OPENSEARCH_FILE = "/usr/share/opensearch/config/opensearch.yml"

@@ -24,9 +24,9 @@ from splitbrain.configuration.rules.reachability import (
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, items
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.elasticsearch import bootstrap, hosts, names
-from splitbrain.models.systems.elasticsearch.images import data_directory
-from splitbrain.models.systems.elasticsearch.nodes import (
+from splitbrain.systems.elasticsearch import bootstrap, hosts, names
+from splitbrain.systems.elasticsearch.images import data_directory
+from splitbrain.systems.elasticsearch.nodes import (
     data_paths,
     eligible,
     holds_data,
@@ -34,8 +34,8 @@ from splitbrain.models.systems.elasticsearch.nodes import (
     may_be_eligible,
     standalone,
 )
-from splitbrain.models.systems.elasticsearch.releases import is_older_than, release, runs_zen2
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA, listed
+from splitbrain.systems.elasticsearch.releases import is_older_than, release, runs_zen2
+from splitbrain.systems.elasticsearch.settings import SCHEMA, listed
 from splitbrain.traces.characters import printable
 
 _TLS = "xpack.security.transport.ssl.enabled"

@@ -9,9 +9,9 @@ from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Platform, Setting, boolean, items
-from splitbrain.models.systems.elasticsearch import hosts, names
-from splitbrain.models.systems.elasticsearch.images import data_directory
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA, enabled, known, listed
+from splitbrain.systems.elasticsearch import hosts, names
+from splitbrain.systems.elasticsearch.images import data_directory
+from splitbrain.systems.elasticsearch.settings import SCHEMA, enabled, known, listed
 
 
 def eligible(node: Node) -> bool:

@@ -13,11 +13,11 @@ from splitbrain.configuration.container import Resource
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.process import Storage
-from splitbrain.models.systems.elasticsearch import names
-from splitbrain.models.systems.elasticsearch.nodes import eligible
-from splitbrain.models.systems.elasticsearch.output import flatten
-from splitbrain.models.systems.elasticsearch.pods import NodeSet
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.elasticsearch import names
+from splitbrain.systems.elasticsearch.nodes import eligible
+from splitbrain.systems.elasticsearch.output import flatten
+from splitbrain.systems.elasticsearch.pods import NodeSet
 from splitbrain.traces.characters import printable
 
 KINDS = ("Elasticsearch", "OpenSearchCluster")

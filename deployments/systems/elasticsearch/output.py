@@ -26,7 +26,7 @@ from splitbrain.configuration.observations import (
 )
 from splitbrain.configuration.settings import Document, Platform, Setting, Workload
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.elasticsearch.names import CLUSTER, NAME, ROLES
+from splitbrain.systems.elasticsearch.names import CLUSTER, NAME, ROLES
 from splitbrain.traces.characters import printable
 
 CAT_NODES = "_cat/nodes"

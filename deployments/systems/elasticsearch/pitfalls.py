@@ -28,10 +28,10 @@ from splitbrain.configuration.rules.pitfalls import (
 from splitbrain.configuration.rules.reachability import extra_interface, is_bridged, is_remote_ip
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, items
-from splitbrain.models.systems.elasticsearch import bootstrap, hosts, names
-from splitbrain.models.systems.elasticsearch.nodes import eligible, holds_data
-from splitbrain.models.systems.elasticsearch.releases import is_older_than, runs_zen2
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA
+from splitbrain.systems.elasticsearch import bootstrap, hosts, names
+from splitbrain.systems.elasticsearch.nodes import eligible, holds_data
+from splitbrain.systems.elasticsearch.releases import is_older_than, runs_zen2
+from splitbrain.systems.elasticsearch.settings import SCHEMA
 
 _ALLOCATION = "cluster.routing.allocation"
 _CHECKS = "cluster.fault_detection"

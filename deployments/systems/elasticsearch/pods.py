@@ -11,8 +11,8 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import size_of
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Document, Setting, Workload
-from splitbrain.models.systems.elasticsearch.images import from_variables, substituted
-from splitbrain.models.systems.elasticsearch.names import DATA_PATH, NAME
+from splitbrain.systems.elasticsearch.images import from_variables, substituted
+from splitbrain.systems.elasticsearch.names import DATA_PATH, NAME
 
 #: A path through which a mount or a command can replace the settings or the data.
 _SERVER_PATH = re.compile(r"(?:elastic|open)search(?:\.yml|/(?:config|data)/?$)")

@@ -13,9 +13,9 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.versions import Evidence, Span, deciding, possible
-from splitbrain.models.systems.elasticsearch.distribution import ANY_RELEASE
-from splitbrain.models.systems.elasticsearch.names import CLIENT, LOCAL, MODE, REJOIN, TYPE
 from splitbrain.spec.releases import EVER, Release
+from splitbrain.systems.elasticsearch.distribution import ANY_RELEASE
+from splitbrain.systems.elasticsearch.names import CLIENT, LOCAL, MODE, REJOIN, TYPE
 
 #: The releases that each version of the Zen model covers.
 RELEASES: dict[str, Span] = {

@@ -7,7 +7,7 @@ from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.schema import Schema, SettingSpec, ignored
 from splitbrain.configuration.settings import Setting, boolean, integer, items, require_variables
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.elasticsearch import names
+from splitbrain.systems.elasticsearch import names
 
 # Which of these decide depends on the version and on the options, so all are `partial`.
 _DECIDING = (

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.scenarios import NotSearched, Question, Search, Violation
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.elasticsearch.zen_scenarios import faults_of, restarts
+from splitbrain.systems.elasticsearch.zen_scenarios import faults_of, restarts
 
 MODEL = "elasticsearch-shards"
 DOCUMENTS = "acknowledged_documents_survive"

@@ -6,7 +6,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Part, Vocabulary
-from splitbrain.models.systems.elasticsearch import (
+from splitbrain.systems.elasticsearch import (
     data_nodes,
     names,
     zen,
@@ -16,24 +16,24 @@ from splitbrain.models.systems.elasticsearch import (
     zen_advice,
     zen_scenarios,
 )
-from splitbrain.models.systems.elasticsearch.advice import findings
-from splitbrain.models.systems.elasticsearch.ansible import role_settings
-from splitbrain.models.systems.elasticsearch.charts import read_values
-from splitbrain.models.systems.elasticsearch.checks import checks
-from splitbrain.models.systems.elasticsearch.denials import DENIALS
-from splitbrain.models.systems.elasticsearch.distribution import DISTRIBUTION
-from splitbrain.models.systems.elasticsearch.grouping import PACKAGE, grouping, packages
-from splitbrain.models.systems.elasticsearch.images import IMAGES, command_line
-from splitbrain.models.systems.elasticsearch.network import facts, master_probes
-from splitbrain.models.systems.elasticsearch.nodes import membership
-from splitbrain.models.systems.elasticsearch.operators import AUTOSCALER, KINDS, read_resource
-from splitbrain.models.systems.elasticsearch.output import KEYWORDS, TABLE, read_output
-from splitbrain.models.systems.elasticsearch.releases import (
+from splitbrain.systems.elasticsearch.advice import findings
+from splitbrain.systems.elasticsearch.ansible import role_settings
+from splitbrain.systems.elasticsearch.charts import read_values
+from splitbrain.systems.elasticsearch.checks import checks
+from splitbrain.systems.elasticsearch.denials import DENIALS
+from splitbrain.systems.elasticsearch.distribution import DISTRIBUTION
+from splitbrain.systems.elasticsearch.grouping import PACKAGE, grouping, packages
+from splitbrain.systems.elasticsearch.images import IMAGES, command_line
+from splitbrain.systems.elasticsearch.network import facts, master_probes
+from splitbrain.systems.elasticsearch.nodes import membership
+from splitbrain.systems.elasticsearch.operators import AUTOSCALER, KINDS, read_resource
+from splitbrain.systems.elasticsearch.output import KEYWORDS, TABLE, read_output
+from splitbrain.systems.elasticsearch.releases import (
     is_opensearch,
     runs_zen2,
 )
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA, recognise
-from splitbrain.models.systems.elasticsearch.shard_scenarios import with_shards
+from splitbrain.systems.elasticsearch.settings import SCHEMA, recognise
+from splitbrain.systems.elasticsearch.shard_scenarios import with_shards
 
 RULES = {
     "minimum-too-low": "minimum_master_nodes is not a majority, so two masters can be elected.",

@@ -15,10 +15,10 @@ from splitbrain.configuration.rules.assumptions import FORGETS
 from splitbrain.configuration.rules.quorum import Member, voter_warnings
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, integer, require_variables
-from splitbrain.models.systems.elasticsearch import hosts, names
-from splitbrain.models.systems.elasticsearch.hosts import LOOPBACK
-from splitbrain.models.systems.elasticsearch.nodes import eligible, ephemeral
-from splitbrain.models.systems.elasticsearch.settings import known
+from splitbrain.systems.elasticsearch import hosts, names
+from splitbrain.systems.elasticsearch.hosts import LOOPBACK
+from splitbrain.systems.elasticsearch.nodes import eligible, ephemeral
+from splitbrain.systems.elasticsearch.settings import known
 
 VOTER = "master-eligible node"
 #: A larger number of master-eligible nodes is taken as a mistake.

@@ -12,9 +12,9 @@ from splitbrain.configuration.diagnostics import (
     UnknownValueError,
 )
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.elasticsearch.facts import ElasticsearchFacts, Zen2Facts, ZenFacts
-from splitbrain.models.systems.elasticsearch.names import INITIAL, MINIMUM
-from splitbrain.models.systems.elasticsearch.voters import VOTER
+from splitbrain.systems.elasticsearch.facts import ElasticsearchFacts, Zen2Facts, ZenFacts
+from splitbrain.systems.elasticsearch.names import INITIAL, MINIMUM
+from splitbrain.systems.elasticsearch.voters import VOTER
 from splitbrain.traces.characters import printable
 
 SINGLE = "one master-eligible node: no second master, and no failover"

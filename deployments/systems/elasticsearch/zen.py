@@ -14,18 +14,18 @@ from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import Setting, integer
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.elasticsearch import hosts, names, wording
-from splitbrain.models.systems.elasticsearch.facts import (
+from splitbrain.systems.elasticsearch import hosts, names, wording
+from splitbrain.systems.elasticsearch.facts import (
     QUORUM,
     ElasticsearchFacts,
     ZenFacts,
     read_zen_facts,
 )
-from splitbrain.models.systems.elasticsearch.names import MINIMUM
-from splitbrain.models.systems.elasticsearch.nodes import ephemeral, placement
-from splitbrain.models.systems.elasticsearch.releases import MISFIT, is_older_than, zen_version
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA
-from splitbrain.models.systems.elasticsearch.voters import (
+from splitbrain.systems.elasticsearch.names import MINIMUM
+from splitbrain.systems.elasticsearch.nodes import ephemeral, placement
+from splitbrain.systems.elasticsearch.releases import MISFIT, is_older_than, zen_version
+from splitbrain.systems.elasticsearch.settings import SCHEMA
+from splitbrain.systems.elasticsearch.voters import (
     MAX_VOTERS,
     Voters,
     count,

@@ -13,14 +13,14 @@ from splitbrain.configuration.schema import Value, assumed, choice, derived
 from splitbrain.configuration.settings import boolean
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.elasticsearch_zen2.topology import format_lists, format_numbers
-from splitbrain.models.systems.elasticsearch import bootstrap, names, wording
-from splitbrain.models.systems.elasticsearch.distribution import ANY_RELEASE
-from splitbrain.models.systems.elasticsearch.facts import (
+from splitbrain.systems.elasticsearch import bootstrap, names, wording
+from splitbrain.systems.elasticsearch.distribution import ANY_RELEASE
+from splitbrain.systems.elasticsearch.facts import (
     ElasticsearchFacts,
     Zen2Facts,
     read_zen2_facts,
 )
-from splitbrain.models.systems.elasticsearch.nodes import (
+from splitbrain.systems.elasticsearch.nodes import (
     eligible,
     ephemeral,
     in_container,
@@ -28,9 +28,9 @@ from splitbrain.models.systems.elasticsearch.nodes import (
     standalone,
     voting_only,
 )
-from splitbrain.models.systems.elasticsearch.releases import is_older_than, is_opensearch, release
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA, is_array_text
-from splitbrain.models.systems.elasticsearch.voters import (
+from splitbrain.systems.elasticsearch.releases import is_older_than, is_opensearch, release
+from splitbrain.systems.elasticsearch.settings import SCHEMA, is_array_text
+from splitbrain.systems.elasticsearch.voters import (
     MAX_VOTERS,
     quorum_warnings,
     voter_restarts_empty,

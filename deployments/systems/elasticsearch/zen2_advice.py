@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.scenarios import Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.elasticsearch import shard_scenarios
-from splitbrain.models.systems.elasticsearch.names import INITIAL, SEEDS
-from splitbrain.models.systems.elasticsearch.zen2 import LISTS
-from splitbrain.models.systems.elasticsearch.zen2_scenarios import VoterLayout
-from splitbrain.models.systems.elasticsearch.zen_scenarios import UNAVAILABLE
+from splitbrain.systems.elasticsearch import shard_scenarios
+from splitbrain.systems.elasticsearch.names import INITIAL, SEEDS
+from splitbrain.systems.elasticsearch.zen2 import LISTS
+from splitbrain.systems.elasticsearch.zen2_scenarios import VoterLayout
+from splitbrain.systems.elasticsearch.zen_scenarios import UNAVAILABLE
 
 _SEPARATE = "Each accepts writes, and they can never be merged"
 

@@ -31,8 +31,8 @@ from splitbrain.models.elasticsearch_zen2.topology import (
     format_numbers,
     numbers,
 )
-from splitbrain.models.systems.elasticsearch.zen2 import LISTS
-from splitbrain.models.systems.elasticsearch.zen_scenarios import (
+from splitbrain.systems.elasticsearch.zen2 import LISTS
+from splitbrain.systems.elasticsearch.zen_scenarios import (
     AVAILABLE,
     FAULTS,
     FORMS,

@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.scenarios import PARTIAL_PARTITION, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.elasticsearch import shard_scenarios
-from splitbrain.models.systems.elasticsearch.facts import QUORUM
-from splitbrain.models.systems.elasticsearch.names import MINIMUM
-from splitbrain.models.systems.elasticsearch.releases import LABELS
-from splitbrain.models.systems.elasticsearch.zen_scenarios import (
+from splitbrain.systems.elasticsearch import shard_scenarios
+from splitbrain.systems.elasticsearch.facts import QUORUM
+from splitbrain.systems.elasticsearch.names import MINIMUM
+from splitbrain.systems.elasticsearch.releases import LABELS
+from splitbrain.systems.elasticsearch.zen_scenarios import (
     DIVERGED,
     LAST_WRITE,
     OLD_WRITE,

@@ -15,12 +15,12 @@ from splitbrain.configuration.rules.quorum import Member, voter_warnings
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import PARTIAL_PARTITION, STABLE_LEADER, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.etcd.members import EtcdServer
-from splitbrain.models.systems.etcd.operators import REPLACED
-from splitbrain.models.systems.etcd.rollouts import stop_hook_removes_member
-from splitbrain.models.systems.etcd.roster import Seat
-from splitbrain.models.systems.etcd.scenarios import EtcdRow
-from splitbrain.models.systems.etcd.settings import SCHEMA
+from splitbrain.systems.etcd.members import EtcdServer
+from splitbrain.systems.etcd.operators import REPLACED
+from splitbrain.systems.etcd.rollouts import stop_hook_removes_member
+from splitbrain.systems.etcd.roster import Seat
+from splitbrain.systems.etcd.scenarios import EtcdRow
+from splitbrain.systems.etcd.settings import SCHEMA
 from splitbrain.traces.wording.scope import amount
 
 RULES = {

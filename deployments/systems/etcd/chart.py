@@ -10,10 +10,10 @@ from splitbrain.configuration.discovery.charts import INSTALLED, PINNED, name_of
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import persistence, version_of
 from splitbrain.configuration.settings import Document, Guess, Setting, Workload
-from splitbrain.models.systems.etcd.launch import BITNAMI
-from splitbrain.models.systems.etcd.managed import environment, replicate
-from splitbrain.models.systems.etcd.rollouts import NO_HOOK
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.etcd.launch import BITNAMI
+from splitbrain.systems.etcd.managed import environment, replicate
+from splitbrain.systems.etcd.rollouts import NO_HOOK
 
 _MARKS = (
     "initialClusterState",

@@ -14,14 +14,14 @@ from splitbrain.configuration.settings import require_variables
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.errors import UsageError
 from splitbrain.models.etcd.layout import selected, selection
-from splitbrain.models.systems.etcd import advice, releases, rollouts, wording
-from splitbrain.models.systems.etcd.facts import STATE, TOKEN, EtcdFacts, read_facts
-from splitbrain.models.systems.etcd.grouping import lacks_environment_file
-from splitbrain.models.systems.etcd.members import EtcdServer
-from splitbrain.models.systems.etcd.operators import REPLACED
-from splitbrain.models.systems.etcd.roster import Seat
-from splitbrain.models.systems.etcd.settings import SCHEMA, joins
 from splitbrain.spec.releases import EVER
+from splitbrain.systems.etcd import advice, releases, rollouts, wording
+from splitbrain.systems.etcd.facts import STATE, TOKEN, EtcdFacts, read_facts
+from splitbrain.systems.etcd.grouping import lacks_environment_file
+from splitbrain.systems.etcd.members import EtcdServer
+from splitbrain.systems.etcd.operators import REPLACED
+from splitbrain.systems.etcd.roster import Seat
+from splitbrain.systems.etcd.settings import SCHEMA, joins
 
 Parameters = Iterator[tuple[str, Value]]
 

@@ -11,7 +11,7 @@ from splitbrain.configuration.pods import version_of
 from splitbrain.configuration.settings import Document, Guess, Setting, Workload
 from splitbrain.configuration.shell.mounts import below
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, from_variables
+from splitbrain.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, from_variables
 
 #: The placeholders that the transpiler replaces on each machine.
 _DYNAMIC = re.compile(r"\{(HOSTNAME|(?:PRIVATE|PUBLIC)_IPV[46])\}")

@@ -8,11 +8,11 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.settings import Platform, Workload
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.etcd import releases, roster
-from splitbrain.models.systems.etcd.kubeadm import STACKED
-from splitbrain.models.systems.etcd.members import EtcdServer, read_server, validate
-from splitbrain.models.systems.etcd.roster import Seat
-from splitbrain.models.systems.etcd.settings import SCHEMA
+from splitbrain.systems.etcd import releases, roster
+from splitbrain.systems.etcd.kubeadm import STACKED
+from splitbrain.systems.etcd.members import EtcdServer, read_server, validate
+from splitbrain.systems.etcd.roster import Seat
+from splitbrain.systems.etcd.settings import SCHEMA
 
 STATE = "initial-cluster-state"
 TOKEN = "initial-cluster-token"

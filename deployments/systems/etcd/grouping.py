@@ -16,12 +16,12 @@ from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
 from splitbrain.errors import ConfigurationError
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.etcd import growth
-from splitbrain.models.systems.etcd.embedded import KUBEADM, SIGNS
-from splitbrain.models.systems.etcd.kubeadm import SINGLE, STACKED
-from splitbrain.models.systems.etcd.members import membership, read_server
-from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA, from_variables
-from splitbrain.models.systems.etcd.unread import ROLE, VARIABLES
+from splitbrain.systems.etcd import growth
+from splitbrain.systems.etcd.embedded import KUBEADM, SIGNS
+from splitbrain.systems.etcd.kubeadm import SINGLE, STACKED
+from splitbrain.systems.etcd.members import membership, read_server
+from splitbrain.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA, from_variables
+from splitbrain.systems.etcd.unread import ROLE, VARIABLES
 
 #: Settings that change the verdict if a unit adds them to an environment file.
 _OVERRIDES = re.compile(

@@ -11,8 +11,8 @@ from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.settings import Document, Guess, Workload
 from splitbrain.configuration.sources import Source, variant_of
 from splitbrain.errors import ConfigurationError
-from splitbrain.models.systems.etcd.members import membership
-from splitbrain.models.systems.etcd.settings import SCHEMA, joins
+from splitbrain.systems.etcd.members import membership
+from splitbrain.systems.etcd.settings import SCHEMA, joins
 
 #: The fragment for a command that adds a member.
 ADDITION = "member add"

@@ -12,8 +12,8 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import version_of
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Document, Setting
-from splitbrain.models.systems.etcd.managed import environment, options, replicate
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.etcd.managed import environment, options, replicate
 
 KINDS = ("ClusterConfiguration", "KubeadmControlPlane")
 #: The format of a member that runs on each of an unknown number of control plane nodes.

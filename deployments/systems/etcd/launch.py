@@ -19,7 +19,8 @@ from splitbrain.configuration.images import ImageSpec, split_reference, tag_vers
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Guess, Setting, require_variables
 from splitbrain.configuration.workspace import Workspace
-from splitbrain.models.systems.etcd.settings import (
+from splitbrain.spec.releases import EVER, Release
+from splitbrain.systems.etcd.settings import (
     DISCOVERY,
     ENVIRONMENT_FILE,
     FLAG,
@@ -28,7 +29,6 @@ from splitbrain.models.systems.etcd.settings import (
     parse,
     refused,
 )
-from splitbrain.spec.releases import EVER, Release
 
 #: The deciding part of Bitnami's etcd-env.sh. Its other variables keep the values that they have.
 _ETCD_ENV = ABRIDGED + "export ETCD_DATA_DIR=/bitnami/etcd/data\n"

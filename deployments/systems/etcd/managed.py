@@ -9,7 +9,7 @@ from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import size_of
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.etcd.settings import FLAG, from_variables
+from splitbrain.systems.etcd.settings import FLAG, from_variables
 
 
 def replicate(template: Node, replicas: Tree, key: str, default: int = 1) -> Iterator[Node]:

@@ -21,8 +21,8 @@ from splitbrain.configuration.settings import (
     with_id,
 )
 from splitbrain.configuration.shell.filesystem import FileSystem
-from splitbrain.models.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, from_variables, refused
 from splitbrain.spec.releases import EVER, Release
+from splitbrain.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, from_variables, refused
 
 MAX_MEMBERS = 99
 _ADVERTISE = "initial-advertise-peer-urls"

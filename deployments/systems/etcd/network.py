@@ -10,9 +10,9 @@ from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.etcd import pitfalls, refusals
-from splitbrain.models.systems.etcd.members import EtcdServer, host_of, read_server
-from splitbrain.models.systems.etcd.rollouts import REJOIN_PROBES
+from splitbrain.systems.etcd import pitfalls, refusals
+from splitbrain.systems.etcd.members import EtcdServer, host_of, read_server
+from splitbrain.systems.etcd.rollouts import REJOIN_PROBES
 
 _LISTEN = "listen-peer-urls"
 _PEER_ADDRESSES = (_LISTEN, "initial-advertise-peer-urls", "initial-cluster")

@@ -12,9 +12,9 @@ from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.pods import version_of
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Document, Setting
-from splitbrain.models.systems.etcd import kubeadm
-from splitbrain.models.systems.etcd.launch import flags
-from splitbrain.models.systems.etcd.managed import environment, options, replicate
+from splitbrain.systems.etcd import kubeadm
+from splitbrain.systems.etcd.launch import flags
+from splitbrain.systems.etcd.managed import environment, options, replicate
 
 KINDS = ("EtcdCluster", "Etcd", "Cluster", "EtcdRestore", *kubeadm.KINDS)
 #: The format of a member that its operator replaces instead of restarting it.

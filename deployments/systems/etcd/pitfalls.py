@@ -16,8 +16,8 @@ from splitbrain.configuration.rules.pitfalls import (
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_loopback, is_remote_ip
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.models.systems.etcd.members import EtcdServer, host_of
-from splitbrain.models.systems.etcd.refusals import urls
+from splitbrain.systems.etcd.members import EtcdServer, host_of
+from splitbrain.systems.etcd.refusals import urls
 
 _PITFALLS = (
     short_timeout("election-timeout", 500, "or a slow fsync starts an election"),

@@ -11,10 +11,10 @@ from splitbrain.configuration.rules.pitfalls import by_name
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.etcd.grouping import lacks_environment_file
-from splitbrain.models.systems.etcd.launch import BITNAMI
-from splitbrain.models.systems.etcd.members import PLACEHOLDER, EtcdServer, host_of
-from splitbrain.models.systems.etcd.settings import FLAG, VARIABLE
+from splitbrain.systems.etcd.grouping import lacks_environment_file
+from splitbrain.systems.etcd.launch import BITNAMI
+from splitbrain.systems.etcd.members import PLACEHOLDER, EtcdServer, host_of
+from splitbrain.systems.etcd.settings import FLAG, VARIABLE
 
 _PEERS = "listen-peer-urls"
 _CLIENTS = "listen-client-urls"

@@ -9,7 +9,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place
 from splitbrain.configuration.rules.assumptions import FORGETS
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
-from splitbrain.models.systems.etcd.settings import SCHEMA
+from splitbrain.systems.etcd.settings import SCHEMA
 
 #: These need a leader. `/livez`, `/health?serializable=true` and the other checks of `/readyz` do not.
 REJOIN_PROBES = (

@@ -7,8 +7,8 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.settings import items
-from splitbrain.models.systems.etcd.members import EtcdServer, Peers, host_of
-from splitbrain.models.systems.etcd.output import MEMBER_LIST
+from splitbrain.systems.etcd.members import EtcdServer, Peers, host_of
+from splitbrain.systems.etcd.output import MEMBER_LIST
 
 
 @frozen

@@ -5,7 +5,7 @@ from functools import partial
 from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
-from splitbrain.models.systems.etcd import (
+from splitbrain.systems.etcd import (
     advice,
     embedded,
     growth,
@@ -15,14 +15,14 @@ from splitbrain.models.systems.etcd import (
     rollouts,
     settings,
 )
-from splitbrain.models.systems.etcd.chart import chart
-from splitbrain.models.systems.etcd.checks import checks
-from splitbrain.models.systems.etcd.denials import DENIALS
-from splitbrain.models.systems.etcd.grouping import grouping
-from splitbrain.models.systems.etcd.members import membership
-from splitbrain.models.systems.etcd.output import KEYWORDS, SENTENCES, read_output
-from splitbrain.models.systems.etcd.scenarios import FACTS, scenarios
-from splitbrain.models.systems.etcd.unread import special
+from splitbrain.systems.etcd.chart import chart
+from splitbrain.systems.etcd.checks import checks
+from splitbrain.systems.etcd.denials import DENIALS
+from splitbrain.systems.etcd.grouping import grouping
+from splitbrain.systems.etcd.members import membership
+from splitbrain.systems.etcd.output import KEYWORDS, SENTENCES, read_output
+from splitbrain.systems.etcd.scenarios import FACTS, scenarios
+from splitbrain.systems.etcd.unread import special
 
 SYSTEM = SystemSpec(
     title="etcd",

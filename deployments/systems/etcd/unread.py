@@ -11,8 +11,8 @@ from splitbrain.configuration.formats.tree import load
 from splitbrain.configuration.process import Files
 from splitbrain.configuration.settings import Document, Workload
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.etcd import container_linux
-from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, recognise
+from splitbrain.systems.etcd import container_linux
+from splitbrain.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, recognise
 
 #: The format of an Ansible variables file, which matters only if no template or task was found.
 VARIABLES = "variables"

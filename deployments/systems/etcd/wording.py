@@ -7,12 +7,12 @@ from attrs import evolve
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Place, UnknownValueError
 from splitbrain.configuration.settings import Guess
-from splitbrain.models.systems.etcd import releases
-from splitbrain.models.systems.etcd.facts import STATE, TOKEN, EtcdFacts
-from splitbrain.models.systems.etcd.grouping import lacks_environment_file
-from splitbrain.models.systems.etcd.members import EtcdServer
-from splitbrain.models.systems.etcd.output import ENDPOINT_STATUS
-from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE
+from splitbrain.systems.etcd import releases
+from splitbrain.systems.etcd.facts import STATE, TOKEN, EtcdFacts
+from splitbrain.systems.etcd.grouping import lacks_environment_file
+from splitbrain.systems.etcd.members import EtcdServer
+from splitbrain.systems.etcd.output import ENDPOINT_STATUS
+from splitbrain.systems.etcd.settings import ENVIRONMENT_FILE
 
 ANY_SIZE = Choice(
     "nodes",

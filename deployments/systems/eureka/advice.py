@@ -13,9 +13,9 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import PARTIAL_PARTITION, Violation
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.eureka import pitfalls
-from splitbrain.models.systems.eureka.servers import EurekaServer, is_misspelt_zone
-from splitbrain.models.systems.eureka.settings import (
+from splitbrain.systems.eureka import pitfalls
+from splitbrain.systems.eureka.servers import EurekaServer, is_misspelt_zone
+from splitbrain.systems.eureka.settings import (
     COMPARES,
     HOST,
     MY_URL,
@@ -23,7 +23,7 @@ from splitbrain.models.systems.eureka.settings import (
     URLS,
     ZONES,
 )
-from splitbrain.models.systems.eureka.topology import PeerTopology
+from splitbrain.systems.eureka.topology import PeerTopology
 
 RULES = {
     "eureka/above-threshold": "Too few instances are unreachable to start self-preservation.",

@@ -9,13 +9,13 @@ from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.rules.quorum import is_local, shared_hosts
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.eureka import advice, links, wording
-from splitbrain.models.systems.eureka import settings as names
-from splitbrain.models.systems.eureka.facts import EurekaFacts, group_name, groups_of, read_facts
-from splitbrain.models.systems.eureka.inputs import CLIENT
-from splitbrain.models.systems.eureka.servers import EurekaServer
-from splitbrain.models.systems.eureka.settings import SCHEMA
-from splitbrain.models.systems.eureka.topology import PeerTopology
+from splitbrain.systems.eureka import advice, links, wording
+from splitbrain.systems.eureka import settings as names
+from splitbrain.systems.eureka.facts import EurekaFacts, group_name, groups_of, read_facts
+from splitbrain.systems.eureka.inputs import CLIENT
+from splitbrain.systems.eureka.servers import EurekaServer
+from splitbrain.systems.eureka.settings import SCHEMA
+from splitbrain.systems.eureka.topology import PeerTopology
 
 Parameters = Iterator[tuple[str, Value]]
 

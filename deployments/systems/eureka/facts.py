@@ -10,11 +10,11 @@ from splitbrain.configuration.facts import Address, Facts
 from splitbrain.configuration.formats.spring import canonical
 from splitbrain.configuration.settings import Setting, refuse_misspelt, require_variables, with_id
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.eureka import settings as names
-from splitbrain.models.systems.eureka.inputs import OVERRIDDEN
-from splitbrain.models.systems.eureka.servers import EurekaServer, ServerAddress
-from splitbrain.models.systems.eureka.settings import SCHEMA
-from splitbrain.models.systems.eureka.topology import PeerTopology, clusters, topology
+from splitbrain.systems.eureka import settings as names
+from splitbrain.systems.eureka.inputs import OVERRIDDEN
+from splitbrain.systems.eureka.servers import EurekaServer, ServerAddress
+from splitbrain.systems.eureka.settings import SCHEMA
+from splitbrain.systems.eureka.topology import PeerTopology, clusters, topology
 
 
 @frozen(kw_only=True)

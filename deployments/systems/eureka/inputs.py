@@ -25,9 +25,9 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
 from splitbrain.errors import ConfigurationError
 from splitbrain.host import ospath
-from splitbrain.models.systems.eureka.servers import EurekaServer
-from splitbrain.models.systems.eureka.settings import HOST, PORT, SCHEMA
-from splitbrain.models.systems.eureka.topology import clusters
+from splitbrain.systems.eureka.servers import EurekaServer
+from splitbrain.systems.eureka.settings import HOST, PORT, SCHEMA
+from splitbrain.systems.eureka.topology import clusters
 
 #: Fragments that are checked only if the user names their file.
 CLIENT = "client"

@@ -29,9 +29,9 @@ from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError
 from splitbrain.host import ospath
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.eureka import inputs
-from splitbrain.models.systems.eureka.servers import SERVER_NAME
-from splitbrain.models.systems.eureka.settings import APPLICATION, PRESERVATION, SCHEMA
+from splitbrain.systems.eureka import inputs
+from splitbrain.systems.eureka.servers import SERVER_NAME
+from splitbrain.systems.eureka.settings import APPLICATION, PRESERVATION, SCHEMA
 
 PROGRAMS = r"java(?: .*)? (?:-jar|\S*JarLauncher)"
 IMAGES = (

@@ -18,8 +18,8 @@ from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_bridged
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, require_variables
-from splitbrain.models.systems.eureka import settings as names
-from splitbrain.models.systems.eureka.servers import EurekaServer, ServerAddress
+from splitbrain.systems.eureka import settings as names
+from splitbrain.systems.eureka.servers import EurekaServer, ServerAddress
 
 _URL = re.compile(r"(https?)://(?:[^:/]*:(.*)@)?[^/@]+(/.*)?")
 

@@ -12,8 +12,8 @@ from splitbrain.configuration.rules.inputs import (
 )
 from splitbrain.configuration.rules.pitfalls import HARMFUL, amount
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.models.systems.eureka.servers import EurekaServer
-from splitbrain.models.systems.eureka.settings import PRESERVATION
+from splitbrain.systems.eureka.servers import EurekaServer
+from splitbrain.systems.eureka.settings import PRESERVATION
 
 _RENEWAL = "eureka.instance.lease-renewal-interval-in-seconds"
 _EXPIRY = "eureka.instance.lease-expiration-duration-in-seconds"

@@ -13,7 +13,7 @@ from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.spring import canonical
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import TRUE, Setting, require_variables
-from splitbrain.models.systems.eureka import settings as names
+from splitbrain.systems.eureka import settings as names
 
 #: Clients often define variables of their own, such as eureka.server.host.
 _SERVER_SETTING = re.compile(r"eurekaserver(?!url|uri|host|port|name|ip|addr|user|pass|zone|\d).+")

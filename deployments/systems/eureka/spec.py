@@ -6,13 +6,13 @@ from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.rules.causes import PROBES, STORAGE
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
-from splitbrain.models.systems.eureka import advice, inputs, launch
-from splitbrain.models.systems.eureka.checks import checks
-from splitbrain.models.systems.eureka.denials import DENIALS
-from splitbrain.models.systems.eureka.facts import server_facts
-from splitbrain.models.systems.eureka.scenarios import FACTS, scenarios
-from splitbrain.models.systems.eureka.settings import SCHEMA
-from splitbrain.models.systems.eureka.topology import membership
+from splitbrain.systems.eureka import advice, inputs, launch
+from splitbrain.systems.eureka.checks import checks
+from splitbrain.systems.eureka.denials import DENIALS
+from splitbrain.systems.eureka.facts import server_facts
+from splitbrain.systems.eureka.scenarios import FACTS, scenarios
+from splitbrain.systems.eureka.settings import SCHEMA
+from splitbrain.systems.eureka.topology import membership
 
 SYSTEM = SystemSpec(
     title="Eureka",

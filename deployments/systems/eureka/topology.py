@@ -8,8 +8,8 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.rules.quorum import is_local
-from splitbrain.models.systems.eureka.servers import EurekaServer, ServerAddress, numbered_alike
-from splitbrain.models.systems.eureka.settings import HOST, REGISTER
+from splitbrain.systems.eureka.servers import EurekaServer, ServerAddress, numbered_alike
+from splitbrain.systems.eureka.settings import HOST, REGISTER
 
 #: The list of a server that sets none. It counts only if a server of the cluster is there.
 _DEFAULT_URL = ServerAddress("localhost", "8761")

@@ -6,8 +6,8 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.settings import Guess
-from splitbrain.models.systems.eureka import settings as names
-from splitbrain.models.systems.eureka.facts import EurekaFacts
+from splitbrain.systems.eureka import settings as names
+from splitbrain.systems.eureka.facts import EurekaFacts
 
 ANY_MACHINE_NAME = Choice(
     "peers_found",

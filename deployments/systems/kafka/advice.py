@@ -12,8 +12,8 @@ from splitbrain.configuration.scenarios import (
     Violation,
 )
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.kafka.scenarios import ELR, UNFENCED, never_writable
-from splitbrain.models.systems.kafka.settings import FACTOR, MIN_ISR, UNCLEAN, VOTERS
+from splitbrain.systems.kafka.scenarios import ELR, UNFENCED, never_writable
+from splitbrain.systems.kafka.settings import FACTOR, MIN_ISR, UNCLEAN, VOTERS
 from splitbrain.traces.wording.scope import amount
 
 RULES = {

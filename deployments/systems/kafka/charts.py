@@ -13,9 +13,9 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.images import tag_version
 from splitbrain.configuration.pods import RENDER, persistence
 from splitbrain.configuration.settings import Setting, Workload
-from splitbrain.models.systems.kafka.fragments import TOPIC, fragment
-from splitbrain.models.systems.kafka.listeners import ADVERTISED
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.fragments import TOPIC, fragment
+from splitbrain.systems.kafka.listeners import ADVERTISED
+from splitbrain.systems.kafka.settings import (
     FACTOR,
     FLUSH,
     INTERNAL_FACTORS,
@@ -25,7 +25,7 @@ from splitbrain.models.systems.kafka.settings import (
     ZOOKEEPER,
     property_name,
 )
-from splitbrain.models.systems.kafka.strimzi import MANAGED, replicas
+from splitbrain.systems.kafka.strimzi import MANAGED, replicas
 
 #: The format of these nodes' documents.
 CHART = "Helm values"

@@ -4,11 +4,11 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.kafka import wording
-from splitbrain.models.systems.kafka.controllers import quorum_check
-from splitbrain.models.systems.kafka.facts import read_facts
-from splitbrain.models.systems.kafka.fragments import OUTPUT, TOPIC, TOPIC_CONFIG
-from splitbrain.models.systems.kafka.topics import topic_checks
+from splitbrain.systems.kafka import wording
+from splitbrain.systems.kafka.controllers import quorum_check
+from splitbrain.systems.kafka.facts import read_facts
+from splitbrain.systems.kafka.fragments import OUTPUT, TOPIC, TOPIC_CONFIG
+from splitbrain.systems.kafka.topics import topic_checks
 
 
 def checks(nodes: Cluster, given: Values) -> list[CheckSpec]:

@@ -13,9 +13,9 @@ from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.pods import persistence
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Guess, Setting, Workload
-from splitbrain.models.systems import confluent_platform as platform
-from splitbrain.models.systems.kafka.fragments import TOPIC, fragment
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems import confluent_platform as platform
+from splitbrain.systems.kafka.fragments import TOPIC, fragment
+from splitbrain.systems.kafka.settings import (
     FACTOR,
     INTERNAL_FACTORS,
     MIN_ISR,
@@ -23,8 +23,8 @@ from splitbrain.models.systems.kafka.settings import (
     ZOOKEEPER,
     property_name,
 )
-from splitbrain.models.systems.kafka.strimzi import MANAGED, replicas
-from splitbrain.models.systems.kafka.tags import platform_version
+from splitbrain.systems.kafka.strimzi import MANAGED, replicas
+from splitbrain.systems.kafka.tags import platform_version
 
 #: The format of these nodes' documents.
 CONFLUENT = "Confluent Platform"

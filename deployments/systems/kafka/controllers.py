@@ -9,18 +9,18 @@ from splitbrain.configuration.health import facts_of
 from splitbrain.configuration.rules.quorum import Member, is_local, voter_warnings
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.kafka import wording
-from splitbrain.models.systems.kafka.facts import (
+from splitbrain.systems.kafka import wording
+from splitbrain.systems.kafka.facts import (
     KafkaFacts,
     KraftFacts,
     VoterLists,
     ephemeral,
     read_quorum,
 )
-from splitbrain.models.systems.kafka.fragments import KRAFT_VERSION
-from splitbrain.models.systems.kafka.scenarios import SEARCHED
-from splitbrain.models.systems.kafka.settings import VOTERS, node_id
-from splitbrain.models.systems.kafka.state import quorum_health
+from splitbrain.systems.kafka.fragments import KRAFT_VERSION
+from splitbrain.systems.kafka.scenarios import SEARCHED
+from splitbrain.systems.kafka.settings import VOTERS, node_id
+from splitbrain.systems.kafka.state import quorum_health
 from splitbrain.traces.wording.scope import amount
 
 

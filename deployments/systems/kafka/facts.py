@@ -18,9 +18,9 @@ from splitbrain.configuration.rules.quorum import Member, is_local, parse_addres
 from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import require_variables
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.kafka.charts import CHART
-from splitbrain.models.systems.kafka.confluent import CONFLUENT
-from splitbrain.models.systems.kafka.fragments import (
+from splitbrain.systems.kafka.charts import CHART
+from splitbrain.systems.kafka.confluent import CONFLUENT
+from splitbrain.systems.kafka.fragments import (
     OUTPUT,
     QUORUM,
     SERVERS,
@@ -28,8 +28,8 @@ from splitbrain.models.systems.kafka.fragments import (
     TOPIC_CONFIG,
     image_topics,
 )
-from splitbrain.models.systems.kafka.releases import ReleaseRange, releases
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.releases import ReleaseRange, releases
+from splitbrain.systems.kafka.settings import (
     BOOTSTRAP,
     FACTOR,
     ID,
@@ -49,7 +49,7 @@ from splitbrain.models.systems.kafka.settings import (
     parse_voters,
     validate,
 )
-from splitbrain.models.systems.kafka.strimzi import STRIMZI
+from splitbrain.systems.kafka.strimzi import STRIMZI
 
 #: The static voters that each node lists, by their ids.
 VoterLists = Mapping[Node, Mapping[int, Member]]

@@ -9,10 +9,10 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.quorum import Member
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.kafka.facts import KafkaFacts, read_quorum
-from splitbrain.models.systems.kafka.fragments import CLUSTER_ID, FORMAT, QUORUM, STANDALONE, tool
-from splitbrain.models.systems.kafka.images import first_argument
-from splitbrain.models.systems.kafka.settings import BOOTSTRAP, SCHEMA, VOTERS, node_id
+from splitbrain.systems.kafka.facts import KafkaFacts, read_quorum
+from splitbrain.systems.kafka.fragments import CLUSTER_ID, FORMAT, QUORUM, STANDALONE, tool
+from splitbrain.systems.kafka.images import first_argument
+from splitbrain.systems.kafka.settings import BOOTSTRAP, SCHEMA, VOTERS, node_id
 
 #: ID@HOST:PORT:DIRECTORY_ID
 _VOTER = re.compile(r"([0-9]{1,10})@([\w.-]+):([0-9]+):[\w-]{22}")

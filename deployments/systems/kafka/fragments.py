@@ -19,8 +19,8 @@ from splitbrain.configuration.observations import Observation, Unread
 from splitbrain.configuration.process import Files, Process
 from splitbrain.configuration.settings import Document, Setting, Workload, require_variables
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.kafka.images import WURSTMEISTER
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.images import WURSTMEISTER
+from splitbrain.systems.kafka.settings import (
     FACTOR,
     FLUSH,
     ID,
@@ -29,7 +29,7 @@ from splitbrain.models.systems.kafka.settings import (
     VOTERS,
     is_server_file,
 )
-from splitbrain.models.systems.kafka.state import (
+from splitbrain.systems.kafka.state import (
     partition_facts,
     quorum_facts,
     quorum_members,

@@ -15,9 +15,10 @@ from splitbrain.configuration.settings import Document, Setting, require_variabl
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.system import CommandLine
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.kafka import tags
-from splitbrain.models.systems.kafka.distribution import in_opt
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.spec.releases import EVER
+from splitbrain.systems.kafka import tags
+from splitbrain.systems.kafka.distribution import in_opt
+from splitbrain.systems.kafka.settings import (
     BOOTSTRAP,
     FACTOR,
     FLUSH,
@@ -31,7 +32,6 @@ from splitbrain.models.systems.kafka.settings import (
     ZOOKEEPER,
     property_name,
 )
-from splitbrain.spec.releases import EVER
 
 PROGRAMS = (
     r"kafka-server-start(?:\.sh|\.bat)?|(?:java|kafka-run-class(?:\.sh)?) (?:.* )?kafka\.Kafka"

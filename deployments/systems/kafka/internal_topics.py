@@ -8,9 +8,9 @@ from splitbrain.configuration.diagnostics import Denial, Diagnostic, Place
 from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.runner import run
-from splitbrain.models.systems.kafka.facts import KafkaFacts
-from splitbrain.models.systems.kafka.fragments import CONNECT
-from splitbrain.models.systems.kafka.settings import INTERNAL_FACTORS, MIN_ISR, SCHEMA, find, number
+from splitbrain.systems.kafka.facts import KafkaFacts
+from splitbrain.systems.kafka.fragments import CONNECT
+from splitbrain.systems.kafka.settings import INTERNAL_FACTORS, MIN_ISR, SCHEMA, find, number
 
 #: The feature that needs each topic, its first release, and its minimum ISR with the default.
 _TOPICS = (

@@ -21,7 +21,7 @@ from splitbrain.configuration.rules.quorum import Member, parse_address
 from splitbrain.configuration.rules.reachability import is_bridged, is_loopback
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting, unfilled
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.settings import (
     ROLES,
     VOTERS,
     ZOOKEEPER,

@@ -15,12 +15,13 @@ from splitbrain.configuration.rules.reachability import is_loopback
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, unfilled
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.kafka import formatting, listeners, pitfalls
-from splitbrain.models.systems.kafka.charts import CHART
-from splitbrain.models.systems.kafka.facts import KafkaFacts, is_adrift, read_facts
-from splitbrain.models.systems.kafka.fragments import FORMAT, STANDALONE
-from splitbrain.models.systems.kafka.images import first_argument
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.spec.releases import EVER
+from splitbrain.systems.kafka import formatting, listeners, pitfalls
+from splitbrain.systems.kafka.charts import CHART
+from splitbrain.systems.kafka.facts import KafkaFacts, is_adrift, read_facts
+from splitbrain.systems.kafka.fragments import FORMAT, STANDALONE
+from splitbrain.systems.kafka.images import first_argument
+from splitbrain.systems.kafka.settings import (
     ID,
     LOG_DIRS,
     ROLES,
@@ -31,8 +32,7 @@ from splitbrain.models.systems.kafka.settings import (
     literal,
     node_id,
 )
-from splitbrain.models.systems.kafka.volumes import claim_roots, data_directories
-from splitbrain.spec.releases import EVER
+from splitbrain.systems.kafka.volumes import claim_roots, data_directories
 
 #: The variables with which the Apache, Confluent and Bitnami images format the storage.
 _CLUSTER_IDS = ("CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID")

@@ -38,9 +38,10 @@ from splitbrain.configuration.rules.reachability import (
     is_remote_ip,
 )
 from splitbrain.configuration.rules.runner import rule, run
-from splitbrain.models.systems.kafka.facts import KafkaFacts
-from splitbrain.models.systems.kafka.listeners import ADVERTISED, LISTENERS, inter_broker, listeners
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.spec.releases import release_of
+from splitbrain.systems.kafka.facts import KafkaFacts
+from splitbrain.systems.kafka.listeners import ADVERTISED, LISTENERS, inter_broker, listeners
+from splitbrain.systems.kafka.settings import (
     INTERNAL_FACTORS,
     PROTOCOL,
     RACK,
@@ -49,7 +50,6 @@ from splitbrain.models.systems.kafka.settings import (
     find,
     node_id,
 )
-from splitbrain.spec.releases import release_of
 
 _ADVERTISE = f"Set {ADVERTISED} to an address that the other brokers reach."
 _PITFALLS = (

@@ -14,8 +14,8 @@ from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import Grouping
-from splitbrain.models.systems.kafka.facts import membership
-from splitbrain.models.systems.kafka.fragments import APPLICATION, CONNECT, DOWNLOAD, fragment
+from splitbrain.systems.kafka.facts import membership
+from splitbrain.systems.kafka.fragments import APPLICATION, CONNECT, DOWNLOAD, fragment
 
 _CONNECT = re.compile(
     r"(?mi)^[ \t-]*(?:name: *|e +)?[\"']?(?:CONNECT_)?((?:config|offset|status)[._]storage"

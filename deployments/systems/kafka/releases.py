@@ -9,8 +9,9 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.kafka.fragments import DOWNLOAD, TOPIC_ID
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.spec.releases import EVER, Release, release_of
+from splitbrain.systems.kafka.fragments import DOWNLOAD, TOPIC_ID
+from splitbrain.systems.kafka.settings import (
     BOOTSTRAP,
     ID,
     PROTOCOL,
@@ -20,7 +21,6 @@ from splitbrain.models.systems.kafka.settings import (
     literal,
     property_name,
 )
-from splitbrain.spec.releases import EVER, Release, release_of
 
 #: The release that introduced the names with these prefixes.
 _INTRODUCED: Mapping[tuple[str, ...], Release] = {

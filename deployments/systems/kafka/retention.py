@@ -10,9 +10,9 @@ from splitbrain.configuration.rules.assumptions import NOT_A_QUESTION
 from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.kafka.facts import KafkaFacts
-from splitbrain.models.systems.kafka.fragments import TOPIC, TOPIC_CONFIG
-from splitbrain.models.systems.kafka.settings import find, number
+from splitbrain.systems.kafka.facts import KafkaFacts
+from splitbrain.systems.kafka.fragments import TOPIC, TOPIC_CONFIG
+from splitbrain.systems.kafka.settings import find, number
 
 _MINUTE = 60_000
 _HOUR = 3_600_000

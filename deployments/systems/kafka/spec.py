@@ -7,8 +7,8 @@ from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Part, Vocabulary
-from splitbrain.models.systems import confluent_platform
-from splitbrain.models.systems.kafka import (
+from splitbrain.systems import confluent_platform
+from splitbrain.systems.kafka import (
     advice,
     charts,
     confluent,
@@ -18,12 +18,12 @@ from splitbrain.models.systems.kafka import (
     scenarios,
     strimzi,
 )
-from splitbrain.models.systems.kafka.checks import checks
-from splitbrain.models.systems.kafka.denials import DENIALS
-from splitbrain.models.systems.kafka.distribution import DISTRIBUTION
-from splitbrain.models.systems.kafka.facts import membership
-from splitbrain.models.systems.kafka.network import facts, findings
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.checks import checks
+from splitbrain.systems.kafka.denials import DENIALS
+from splitbrain.systems.kafka.distribution import DISTRIBUTION
+from splitbrain.systems.kafka.facts import membership
+from splitbrain.systems.kafka.network import facts, findings
+from splitbrain.systems.kafka.settings import (
     FACTOR,
     LOG_DIRS,
     MIN_ISR,

@@ -11,8 +11,8 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import size_of
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Document, Setting, Workload
-from splitbrain.models.systems.kafka.fragments import TOPIC, fragment
-from splitbrain.models.systems.kafka.settings import FACTOR, ROLES, ZOOKEEPER
+from splitbrain.systems.kafka.fragments import TOPIC, fragment
+from splitbrain.systems.kafka.settings import FACTOR, ROLES, ZOOKEEPER
 
 #: The format of these nodes' documents.
 STRIMZI = "strimzi"

@@ -13,18 +13,19 @@ from splitbrain.configuration.observations import Fact
 from splitbrain.configuration.rules.assumptions import denied_questions, with_denial
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.kafka import warnings, wording
-from splitbrain.models.systems.kafka.denials import DENIALS
-from splitbrain.models.systems.kafka.facts import (
+from splitbrain.spec.releases import release_of
+from splitbrain.systems.kafka import warnings, wording
+from splitbrain.systems.kafka.denials import DENIALS
+from splitbrain.systems.kafka.facts import (
     KafkaFacts,
     ephemeral,
     read_topics,
     replicas_per_host,
 )
-from splitbrain.models.systems.kafka.fragments import BROKER_CONFIG, OUTPUT
-from splitbrain.models.systems.kafka.releases import ReleaseRange
-from splitbrain.models.systems.kafka.scenarios import ELR, UNFENCED, VERSIONS
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.fragments import BROKER_CONFIG, OUTPUT
+from splitbrain.systems.kafka.releases import ReleaseRange
+from splitbrain.systems.kafka.scenarios import ELR, UNFENCED, VERSIONS
+from splitbrain.systems.kafka.settings import (
     ACKS,
     AUTO_CREATE,
     FACTOR,
@@ -36,8 +37,7 @@ from splitbrain.models.systems.kafka.settings import (
     literal,
     node_id,
 )
-from splitbrain.models.systems.kafka.state import topic_health
-from splitbrain.spec.releases import release_of
+from splitbrain.systems.kafka.state import topic_health
 
 _UNCLEAN = "unclean_leader_election_enable"
 

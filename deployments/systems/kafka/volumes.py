@@ -9,10 +9,10 @@ from splitbrain.configuration.facts import Directory
 from splitbrain.configuration.rules.assumptions import APART, FORGETS, NO_REJOIN
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.kafka.facts import KafkaFacts, directories
-from splitbrain.models.systems.kafka.fragments import OUTPUT
-from splitbrain.models.systems.kafka.images import DATA_VOLUME, removes_lost_and_found
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.facts import KafkaFacts, directories
+from splitbrain.systems.kafka.fragments import OUTPUT
+from splitbrain.systems.kafka.images import DATA_VOLUME, removes_lost_and_found
+from splitbrain.systems.kafka.settings import (
     ID,
     LOG_DIR,
     LOG_DIRS,

@@ -16,12 +16,12 @@ from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.inputs import require_comparable, require_known
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value
-from splitbrain.models.systems.kafka.facts import KafkaFacts, ephemeral
-from splitbrain.models.systems.kafka.fragments import APPLICATION, TOPIC, image_topics
-from splitbrain.models.systems.kafka.internal_topics import internal_topics
-from splitbrain.models.systems.kafka.releases import known_bugs
-from splitbrain.models.systems.kafka.retention import retention
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.facts import KafkaFacts, ephemeral
+from splitbrain.systems.kafka.fragments import APPLICATION, TOPIC, image_topics
+from splitbrain.systems.kafka.internal_topics import internal_topics
+from splitbrain.systems.kafka.releases import known_bugs
+from splitbrain.systems.kafka.retention import retention
+from splitbrain.systems.kafka.settings import (
     AUTO_CREATE,
     FACTOR,
     MIN_ISR,
@@ -33,7 +33,7 @@ from splitbrain.models.systems.kafka.settings import (
     number,
     property_name,
 )
-from splitbrain.models.systems.kafka.volumes import claim_roots, generated_names
+from splitbrain.systems.kafka.volumes import claim_roots, generated_names
 
 #: The shortest default that any release has had for these timeouts, in milliseconds.
 _SHORTEST = {

@@ -15,9 +15,9 @@ from splitbrain.configuration.diagnostics import (
 )
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Guess, with_id
-from splitbrain.models.systems.kafka.facts import KafkaFacts, VoterLists
-from splitbrain.models.systems.kafka.fragments import BROKER_CONFIG
-from splitbrain.models.systems.kafka.settings import (
+from splitbrain.systems.kafka.facts import KafkaFacts, VoterLists
+from splitbrain.systems.kafka.fragments import BROKER_CONFIG
+from splitbrain.systems.kafka.settings import (
     AUTO_CREATE,
     FACTOR,
     MIN_ISR,

@@ -6,7 +6,7 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.scenarios import STABLE_LEADER, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.mongodb.topology import MAJORITY
-from splitbrain.models.systems.mongodb.scenarios import LOSS, layout_of
+from splitbrain.systems.mongodb.scenarios import LOSS, layout_of
 
 RULES = {
     "mongodb/weak-write-concern": "A write is acknowledged on too few members to survive a failover.",

@@ -12,7 +12,7 @@ from splitbrain.configuration.formats.javascript_values import GAP
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.settings import integer
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.mongodb.fragments import scalar, scripts
+from splitbrain.systems.mongodb.fragments import scalar, scripts
 
 MODULES = ("mongodb_replicaset", "mongodb_shell", "mongodb_replication")
 

@@ -9,10 +9,10 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import pod_count, refuse, refuse_shared_claim
 from splitbrain.configuration.settings import Document, Workload
-from splitbrain.models.systems.mongodb.pods import MongoPods, value_of
-from splitbrain.models.systems.mongodb.settings import JOURNAL
-from splitbrain.models.systems.mongodb.shell import COMMANDS
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.mongodb.pods import MongoPods, value_of
+from splitbrain.systems.mongodb.settings import JOURNAL
+from splitbrain.systems.mongodb.shell import COMMANDS
 
 
 def chart(values: Tree) -> Iterator[Node]:

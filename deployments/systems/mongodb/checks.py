@@ -16,11 +16,11 @@ from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.mongodb.topology import MAJORITY, topology
-from splitbrain.models.systems.mongodb import concerns, network, pitfalls, wording
-from splitbrain.models.systems.mongodb.config import SetMember, roles
-from splitbrain.models.systems.mongodb.facts import CATCH_UP, CHAINING, MongoFacts, read_facts
-from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet, replica_sets
-from splitbrain.models.systems.mongodb.state import health_of
+from splitbrain.systems.mongodb import concerns, network, pitfalls, wording
+from splitbrain.systems.mongodb.config import SetMember, roles
+from splitbrain.systems.mongodb.facts import CATCH_UP, CHAINING, MongoFacts, read_facts
+from splitbrain.systems.mongodb.replica_sets import ReplicaSet, replica_sets
+from splitbrain.systems.mongodb.state import health_of
 
 Parameters = Iterator[tuple[str, Value]]
 

@@ -6,20 +6,20 @@ from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.formats import javascript_values as js
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.models.mongodb.topology import MAJORITY, Topology
-from splitbrain.models.systems.mongodb import images, wording
-from splitbrain.models.systems.mongodb.config import (
+from splitbrain.spec.releases import EVER
+from splitbrain.systems.mongodb import images, wording
+from splitbrain.systems.mongodb.config import (
     JOURNAL_DEFAULT,
     flag,
     has_custom_defaults,
     known,
     number,
 )
-from splitbrain.models.systems.mongodb.facts import release, runs_known_image
-from splitbrain.models.systems.mongodb.fragments import STATUS, Description
-from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet
-from splitbrain.models.systems.mongodb.settings import JOURNAL, ROLE, SCHEMA
-from splitbrain.models.systems.mongodb.shell import MongoScript
-from splitbrain.spec.releases import EVER
+from splitbrain.systems.mongodb.facts import release, runs_known_image
+from splitbrain.systems.mongodb.fragments import STATUS, Description
+from splitbrain.systems.mongodb.replica_sets import ReplicaSet
+from splitbrain.systems.mongodb.settings import JOURNAL, ROLE, SCHEMA
+from splitbrain.systems.mongodb.shell import MongoScript
 
 
 def open_default(found: ReplicaSet, layout: Topology) -> str:

@@ -10,17 +10,18 @@ from splitbrain.configuration.formats import javascript_values as js
 from splitbrain.configuration.formats.javascript_values import GAP
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.mongodb import images
-from splitbrain.models.systems.mongodb.config import (
+from splitbrain.spec.releases import EVER, Release, release_of
+from splitbrain.systems.mongodb import images
+from splitbrain.systems.mongodb.config import (
     SetMember,
     flag,
     has_custom_defaults,
     number,
     read_members,
 )
-from splitbrain.models.systems.mongodb.fragments import CONF, STATUS, Description
-from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet, server_of
-from splitbrain.models.systems.mongodb.settings import (
+from splitbrain.systems.mongodb.fragments import CONF, STATUS, Description
+from splitbrain.systems.mongodb.replica_sets import ReplicaSet, server_of
+from splitbrain.systems.mongodb.settings import (
     ENGINE,
     JOURNAL,
     MAJORITY_READS,
@@ -31,7 +32,6 @@ from splitbrain.models.systems.mongodb.settings import (
     last,
     uses_mmap,
 )
-from splitbrain.spec.releases import EVER, Release, release_of
 
 CATCH_UP = "catchUpTimeoutMillis"
 CHAINING = "chainingAllowed"

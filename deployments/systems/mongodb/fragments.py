@@ -17,11 +17,11 @@ from splitbrain.configuration.process import Files, Process
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Document, Workload
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.mongodb import shell
-from splitbrain.models.systems.mongodb.config import address
-from splitbrain.models.systems.mongodb.settings import options
-from splitbrain.models.systems.mongodb.shell import COMMANDS, MongoScript
-from splitbrain.models.systems.mongodb.state import errors, hello_facts, status_facts
+from splitbrain.systems.mongodb import shell
+from splitbrain.systems.mongodb.config import address
+from splitbrain.systems.mongodb.settings import options
+from splitbrain.systems.mongodb.shell import COMMANDS, MongoScript
+from splitbrain.systems.mongodb.state import errors, hello_facts, status_facts
 
 TOOLS = r"mongo(?:sh|s|dump|restore|import|export|stat|top|files)?(?:\.exe)?"
 CONF = "rs.conf()"

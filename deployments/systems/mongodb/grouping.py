@@ -16,12 +16,12 @@ from splitbrain.configuration.grouping.proximity import folder, nearest, share_o
 from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
-from splitbrain.models.systems.mongodb import images
-from splitbrain.models.systems.mongodb.config import address, rejected
-from splitbrain.models.systems.mongodb.fragments import CONF, PACKAGE, RESOURCE, STATUS, URI
-from splitbrain.models.systems.mongodb.replica_sets import membership
-from splitbrain.models.systems.mongodb.settings import SCHEMA, SET, last, named_servers
-from splitbrain.models.systems.mongodb.shell import INITIATE, QUOTED, RUNBOOK, MongoScript
+from splitbrain.systems.mongodb import images
+from splitbrain.systems.mongodb.config import address, rejected
+from splitbrain.systems.mongodb.fragments import CONF, PACKAGE, RESOURCE, STATUS, URI
+from splitbrain.systems.mongodb.replica_sets import membership
+from splitbrain.systems.mongodb.settings import SCHEMA, SET, last, named_servers
+from splitbrain.systems.mongodb.shell import INITIATE, QUOTED, RUNBOOK, MongoScript
 
 Group = list[Node]
 

@@ -13,7 +13,7 @@ from splitbrain.configuration.images import ImageSpec, require_folder, split_ref
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting, require_variables
 from splitbrain.configuration.system import CommandLine
-from splitbrain.models.systems.mongodb.settings import (
+from splitbrain.systems.mongodb.settings import (
     JOURNAL,
     PATH,
     PORT,

@@ -14,13 +14,13 @@ from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.reachability import is_bridged, is_loopback, is_remote_ip
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.mongodb.config import read_members
-from splitbrain.models.systems.mongodb.facts import release
-from splitbrain.models.systems.mongodb.images import BITNAMI, STANDARD, mode
-from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet, replica_sets
-from splitbrain.models.systems.mongodb.settings import ENGINE, PATH, SCHEMA, data_path, last, port
-from splitbrain.models.systems.mongodb.shell import RECONFIG, MongoScript
 from splitbrain.spec.releases import Release
+from splitbrain.systems.mongodb.config import read_members
+from splitbrain.systems.mongodb.facts import release
+from splitbrain.systems.mongodb.images import BITNAMI, STANDARD, mode
+from splitbrain.systems.mongodb.replica_sets import ReplicaSet, replica_sets
+from splitbrain.systems.mongodb.settings import ENGINE, PATH, SCHEMA, data_path, last, port
+from splitbrain.systems.mongodb.shell import RECONFIG, MongoScript
 
 _ADVERTISED = "MONGODB_ADVERTISED_HOSTNAME"
 _BIND_ALL = "net.bindIpAll bind_ip_all"

@@ -13,9 +13,9 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.pods import pod_count, refuse
 from splitbrain.configuration.settings import Note, Workload
-from splitbrain.models.systems.mongodb.config import MAX_VOTERS
-from splitbrain.models.systems.mongodb.pods import MongoPods, value_of
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.mongodb.config import MAX_VOTERS
+from splitbrain.systems.mongodb.pods import MongoPods, value_of
 
 KINDS = ("MongoDBCommunity", "PerconaServerMongoDB")
 _NO_VOTE = {"votes": 0, "priority": 0}

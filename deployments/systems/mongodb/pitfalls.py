@@ -26,11 +26,11 @@ from splitbrain.configuration.rules.pitfalls import (
 )
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.versions import is_newer
-from splitbrain.models.systems.mongodb.config import known
-from splitbrain.models.systems.mongodb.images import STANDARD
-from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet
-from splitbrain.models.systems.mongodb.settings import last
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.mongodb.config import known
+from splitbrain.systems.mongodb.images import STANDARD
+from splitbrain.systems.mongodb.replica_sets import ReplicaSet
+from splitbrain.systems.mongodb.settings import last
 
 NEWEST_RELEASE = "8.3"
 #: No upgrade skips one of these. It can skip the releases between two of them, such as 8.1.

@@ -11,8 +11,8 @@ from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.pods import version_of
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Document, Setting, Workload
-from splitbrain.models.systems.mongodb.fragments import DEFAULTS, RESOURCE, description, scalar
-from splitbrain.models.systems.mongodb.settings import ENGINE, JOURNAL, SET
+from splitbrain.systems.mongodb.fragments import DEFAULTS, RESOURCE, description, scalar
+from splitbrain.systems.mongodb.settings import ENGINE, JOURNAL, SET
 
 
 @define

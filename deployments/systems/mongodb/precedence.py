@@ -8,16 +8,16 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.formats.javascript_values import Value
-from splitbrain.models.systems.mongodb import fragments, images
-from splitbrain.models.systems.mongodb.config import address, number
-from splitbrain.models.systems.mongodb.fragments import (
+from splitbrain.systems.mongodb import fragments, images
+from splitbrain.systems.mongodb.config import address, number
+from splitbrain.systems.mongodb.fragments import (
     CONF,
     RESOURCE,
     STATUS,
     Description,
 )
-from splitbrain.models.systems.mongodb.settings import named_servers
-from splitbrain.models.systems.mongodb.shell import (
+from splitbrain.systems.mongodb.settings import named_servers
+from splitbrain.systems.mongodb.shell import (
     CONCERN,
     INITIATE,
     QUOTED,

@@ -13,8 +13,8 @@ from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.formats.javascript_values import GAP, MAX_LENGTH
 from splitbrain.configuration.settings import Workload
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.mongodb.fragments import joined, scripts, unread
-from splitbrain.models.systems.mongodb.shell import QUOTED, RUNBOOK, MongoScript, gap
+from splitbrain.systems.mongodb.fragments import joined, scripts, unread
+from splitbrain.systems.mongodb.shell import QUOTED, RUNBOOK, MongoScript, gap
 
 FILES = ("*.md", "*.mk", "*.bat", "*.cmd", "*.ps1", "*.py", "*.rb", "*.ts", "*.[mc]js", "*.tf")
 MAX_COMMANDS = 200

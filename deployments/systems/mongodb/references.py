@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.formats.javascript_values import Value
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.mongodb import quoted
-from splitbrain.models.systems.mongodb.fragments import PACKAGE, connection_strings, description
+from splitbrain.systems.mongodb import quoted
+from splitbrain.systems.mongodb.fragments import PACKAGE, connection_strings, description
 
 #: Package repositories, package and archive names, the Windows folder, and provisioning variables.
 _VERSION = re.compile(

@@ -13,9 +13,9 @@ from splitbrain.configuration.formats.javascript_values import GAP, Value
 from splitbrain.configuration.grouping.machines import machine_among
 from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.quorum import is_local
-from splitbrain.models.systems.mongodb import images
-from splitbrain.models.systems.mongodb.config import address, known
-from splitbrain.models.systems.mongodb.fragments import (
+from splitbrain.systems.mongodb import images
+from splitbrain.systems.mongodb.config import address, known
+from splitbrain.systems.mongodb.fragments import (
     CONF,
     DEFAULTS,
     PACKAGE,
@@ -23,8 +23,8 @@ from splitbrain.models.systems.mongodb.fragments import (
     URI,
     Description,
 )
-from splitbrain.models.systems.mongodb.precedence import ASK, described, session_of
-from splitbrain.models.systems.mongodb.settings import (
+from splitbrain.systems.mongodb.precedence import ASK, described, session_of
+from splitbrain.systems.mongodb.settings import (
     SCHEMA,
     SET,
     last,
@@ -32,7 +32,7 @@ from splitbrain.models.systems.mongodb.settings import (
     port,
     replica_set,
 )
-from splitbrain.models.systems.mongodb.shell import (
+from splitbrain.systems.mongodb.shell import (
     CONCERN,
     QUOTED,
     RUNBOOK,

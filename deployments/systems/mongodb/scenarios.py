@@ -26,7 +26,7 @@ from splitbrain.configuration.scenarios import (
 from splitbrain.configuration.system import Values
 from splitbrain.errors import UsageError
 from splitbrain.models.mongodb.topology import ARBITER, Members, Topology, topology
-from splitbrain.models.systems.mongodb.reduction import MarkedTopology, at_most_five, reduced
+from splitbrain.systems.mongodb.reduction import MarkedTopology, at_most_five, reduced
 
 #: ephemeral: `all`, `none`, or the members whose data a restart erases, as in 1,3.
 #: shared_hosts: the members of each host that has several, as in 1,2/3,4.

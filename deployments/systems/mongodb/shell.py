@@ -13,7 +13,7 @@ from splitbrain.configuration.formats.javascript import Call, analyse
 from splitbrain.configuration.formats.javascript_values import GAP, MAX_LENGTH, Unknown, Value
 from splitbrain.configuration.settings import with_id
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.mongodb.config import address, known, number, rejected
+from splitbrain.systems.mongodb.config import address, known, number, rejected
 
 INITIATE = "initiate"
 RECONFIG = "reconfig"

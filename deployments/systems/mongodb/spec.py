@@ -6,7 +6,7 @@ from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.rules.causes import PROBES
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
-from splitbrain.models.systems.mongodb import (
+from splitbrain.systems.mongodb import (
     advice,
     ansible,
     charts,
@@ -16,14 +16,14 @@ from splitbrain.models.systems.mongodb import (
     quoted,
     settings,
 )
-from splitbrain.models.systems.mongodb.checks import checks
-from splitbrain.models.systems.mongodb.denials import DENIALS
-from splitbrain.models.systems.mongodb.grouping import grouping
-from splitbrain.models.systems.mongodb.network import facts
-from splitbrain.models.systems.mongodb.pitfalls import NEWEST_RELEASE
-from splitbrain.models.systems.mongodb.references import references
-from splitbrain.models.systems.mongodb.replica_sets import is_cluster, membership
-from splitbrain.models.systems.mongodb.scenarios import FACTS, REJOIN_PROBES, scenarios
+from splitbrain.systems.mongodb.checks import checks
+from splitbrain.systems.mongodb.denials import DENIALS
+from splitbrain.systems.mongodb.grouping import grouping
+from splitbrain.systems.mongodb.network import facts
+from splitbrain.systems.mongodb.pitfalls import NEWEST_RELEASE
+from splitbrain.systems.mongodb.references import references
+from splitbrain.systems.mongodb.replica_sets import is_cluster, membership
+from splitbrain.systems.mongodb.scenarios import FACTS, REJOIN_PROBES, scenarios
 
 _REFERENCE = {"nodes": 3, "w": "majority", "protocol_version": 1}
 

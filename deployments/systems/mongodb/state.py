@@ -25,7 +25,7 @@ from splitbrain.configuration.observations import Member as Observed
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.symptoms import STALLED, contradiction
 from splitbrain.models.mongodb.topology import MAJORITY, Topology
-from splitbrain.models.systems.mongodb.config import SetMember, address
+from splitbrain.systems.mongodb.config import SetMember, address
 from splitbrain.traces.characters import printable
 
 _ROLE = "members"

@@ -6,13 +6,13 @@ from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.settings import Guess
 from splitbrain.models.mongodb.topology import MAJORITY
-from splitbrain.models.systems.mongodb.config import (
+from splitbrain.systems.mongodb.config import (
     rejected,
 )
-from splitbrain.models.systems.mongodb.facts import MongoFacts
-from splitbrain.models.systems.mongodb.fragments import STATUS, Description
-from splitbrain.models.systems.mongodb.images import STANDARD
-from splitbrain.models.systems.mongodb.shell import QUOTED, RUNBOOK
+from splitbrain.systems.mongodb.facts import MongoFacts
+from splitbrain.systems.mongodb.fragments import STATUS, Description
+from splitbrain.systems.mongodb.images import STANDARD
+from splitbrain.systems.mongodb.shell import QUOTED, RUNBOOK
 
 SINGLE_MEMBER = "a replica set of one member: no replica and no failover"
 #: Why the default write concern is open.

@@ -7,8 +7,8 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
-from splitbrain.models.systems.redis import acl
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis import acl
+from splitbrain.systems.redis.settings import (
     SCHEMA,
     is_placeholder,
     is_unresolved,

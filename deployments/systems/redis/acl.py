@@ -8,7 +8,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.formats.directives import read_directives
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.redis.settings import SCHEMA, is_placeholder, named, release
+from splitbrain.systems.redis.settings import SCHEMA, is_placeholder, named, release
 
 _HELLO = "__sentinel__:hello"
 _ADMIN = "admin slow dangerous"

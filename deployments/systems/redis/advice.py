@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.scenarios import Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.redis.searches import profiles
+from splitbrain.systems.redis.searches import profiles
 
 RULES = {
     "redis/asynchronous-replication": "A failover can lose the last acknowledged writes.",

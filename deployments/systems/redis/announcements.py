@@ -18,13 +18,13 @@ from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import are_apart, is_loopback, is_remote_ip
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.redis.roles import (
+from splitbrain.systems.redis.roles import (
     is_cluster_node,
     is_sentinel,
     is_service_name,
     master_of,
 )
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.settings import (
     HOSTS,
     MONITOR,
     is_placeholder,

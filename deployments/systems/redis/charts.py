@@ -9,9 +9,9 @@ from splitbrain.configuration.discovery.charts import INSTALLED
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import pod_count, refuse, refuse_shared_claim, unordered
 from splitbrain.configuration.settings import Setting, Workload
-from splitbrain.models.systems.redis.command import flags
-from splitbrain.models.systems.redis.pods import RedisPods, lines
-from splitbrain.models.systems.redis.settings import FALLBACK, LEADS_UNANSWERED
+from splitbrain.systems.redis.command import flags
+from splitbrain.systems.redis.pods import RedisPods, lines
+from splitbrain.systems.redis.settings import FALLBACK, LEADS_UNANSWERED
 
 _OVERRIDES = (
     "command args preExecCmds initContainers extraEnvVars extraEnvVarsCM extraEnvVarsSecret"

@@ -5,15 +5,15 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.health import facts_of, outages
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.redis import roles, snapshots, wording
-from splitbrain.models.systems.redis.cluster.checks import checks as cluster_checks
-from splitbrain.models.systems.redis.facts import RedisFacts, read_facts
-from splitbrain.models.systems.redis.sentinel.checks import checks as sentinel_checks
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis import roles, snapshots, wording
+from splitbrain.systems.redis.cluster.checks import checks as cluster_checks
+from splitbrain.systems.redis.facts import RedisFacts, read_facts
+from splitbrain.systems.redis.sentinel.checks import checks as sentinel_checks
+from splitbrain.systems.redis.settings import (
     release,
     validate,
 )
-from splitbrain.models.systems.redis.state import with_masters
+from splitbrain.systems.redis.state import with_masters
 
 
 def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:

@@ -14,7 +14,7 @@ from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import CommandLine
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.settings import (
     ADDED_REPLICA,
     HOSTS,
     REPLICAS,

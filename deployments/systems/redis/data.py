@@ -13,8 +13,8 @@ from splitbrain.configuration.settings import Setting, require_variables
 from splitbrain.configuration.system import Values
 from splitbrain.models.redis_common.data import persistence_mode
 from splitbrain.models.redis_common.per_node import joined
-from splitbrain.models.systems.redis.command import command_line
-from splitbrain.models.systems.redis.settings import SCHEMA, release
+from splitbrain.systems.redis.command import command_line
+from splitbrain.systems.redis.settings import SCHEMA, release
 
 #: Larger counts of nodes are taken for a mistake.
 MAX_NODES = 1000

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from attrs import frozen
 
 from splitbrain.configuration.cluster import Cluster, Node
-from splitbrain.models.systems.redis import roles
-from splitbrain.models.systems.redis.cluster import mentions
+from splitbrain.systems.redis import roles
+from splitbrain.systems.redis.cluster import mentions
 
 
 @frozen(kw_only=True)

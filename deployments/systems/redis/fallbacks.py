@@ -16,9 +16,9 @@ from splitbrain.configuration.rules.assumptions import FORGETS, SEVERAL_FIRST_LE
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting
-from splitbrain.models.systems.redis.command import TOOLS
-from splitbrain.models.systems.redis.denials import FALLS_BACK
-from splitbrain.models.systems.redis.restarts import (
+from splitbrain.systems.redis.command import TOOLS
+from splitbrain.systems.redis.denials import FALLS_BACK
+from splitbrain.systems.redis.restarts import (
     ASKS_FOR_MASTER,
     ROLE_NAMES,
     after_failover,
@@ -29,9 +29,9 @@ from splitbrain.models.systems.redis.restarts import (
     named_file,
     servers,
 )
-from splitbrain.models.systems.redis.roles import is_sentinel, master_of
-from splitbrain.models.systems.redis.saved_roles import settings_path, unsaved_file
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.roles import is_sentinel, master_of
+from splitbrain.systems.redis.saved_roles import settings_path, unsaved_file
+from splitbrain.systems.redis.settings import (
     FALLBACK,
     LEADS_UNANSWERED,
     MONITOR,

@@ -14,11 +14,11 @@ from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
 from splitbrain.host import ospath
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.redis import roles
-from splitbrain.models.systems.redis.cluster.mentions import MENTION, add_mentions
-from splitbrain.models.systems.redis.cluster.topology import members
-from splitbrain.models.systems.redis.distribution import STOCK_MONITOR
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis import roles
+from splitbrain.systems.redis.cluster.mentions import MENTION, add_mentions
+from splitbrain.systems.redis.cluster.topology import members
+from splitbrain.systems.redis.distribution import STOCK_MONITOR
+from splitbrain.systems.redis.settings import (
     HOSTS,
     MONITOR,
     SCHEMA,

@@ -12,8 +12,8 @@ from splitbrain.configuration.formats.directives import read_directives, split
 from splitbrain.configuration.images import ImageSpec
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import TRUE, Document, Setting, require_variables
-from splitbrain.models.systems.redis.command import flags, server_program
-from splitbrain.models.systems.redis.settings import HOSTS, MASTERS, MONITOR, REPLICAS, words
+from splitbrain.systems.redis.command import flags, server_program
+from splitbrain.systems.redis.settings import HOSTS, MASTERS, MONITOR, REPLICAS, words
 
 
 @frozen

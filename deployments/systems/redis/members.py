@@ -19,9 +19,9 @@ from splitbrain.configuration.observations import (
 )
 from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.redis import state
-from splitbrain.models.systems.redis.settings import words
-from splitbrain.models.systems.redis.state import Record, text_of
+from splitbrain.systems.redis import state
+from splitbrain.systems.redis.settings import words
+from splitbrain.systems.redis.state import Record, text_of
 from splitbrain.traces.characters import printable
 
 _TERMS = Terms("instance", "master")

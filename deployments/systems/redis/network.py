@@ -19,23 +19,23 @@ from splitbrain.configuration.rules.reachability import are_apart, is_loopback, 
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.redis import (
+from splitbrain.systems.redis import (
     announcements,
     pitfalls,
     replication,
     state_files,
     targets,
 )
-from splitbrain.models.systems.redis.images import has_setup_script
-from splitbrain.models.systems.redis.restarts import looks_up_master
-from splitbrain.models.systems.redis.roles import (
+from splitbrain.systems.redis.images import has_setup_script
+from splitbrain.systems.redis.restarts import looks_up_master
+from splitbrain.systems.redis.roles import (
     at_address,
     is_cluster_node,
     is_sentinel,
     master_of,
 )
-from splitbrain.models.systems.redis.sentinel.instances import monitored_replica
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.sentinel.instances import monitored_replica
+from splitbrain.systems.redis.settings import (
     HOSTS,
     MONITOR,
     argument,

@@ -11,9 +11,9 @@ from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import pod_count, refuse
 from splitbrain.configuration.settings import Guess, Setting
-from splitbrain.models.systems.redis.command import PROGRAMS, flags
-from splitbrain.models.systems.redis.pods import RedisPods, lines
-from splitbrain.models.systems.redis.settings import RESTARTS_AS_REPLICA, words
+from splitbrain.systems.redis.command import PROGRAMS, flags
+from splitbrain.systems.redis.pods import RedisPods, lines
+from splitbrain.systems.redis.settings import RESTARTS_AS_REPLICA, words
 
 KINDS = ("RedisFailover", "RedisCluster", "RedisReplication", "RedisSentinel")
 #: Variables from which Opstree's images derive deciding settings.

@@ -33,14 +33,14 @@ from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_bridged, is_machine, is_remote_ip
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.redis import data, snapshots
-from splitbrain.models.systems.redis.images import has_setup_script
-from splitbrain.models.systems.redis.roles import (
+from splitbrain.systems.redis import data, snapshots
+from splitbrain.systems.redis.images import has_setup_script
+from splitbrain.systems.redis.roles import (
     is_cluster_node,
     is_sentinel,
     is_service_name,
 )
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.settings import (
     HOSTS,
     argument,
     last,

@@ -11,9 +11,9 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.images import split_reference, tag_version
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Setting, Workload
-from splitbrain.models.systems.redis.command import make_node
-from splitbrain.models.systems.redis.settings import MASTERS, MONITOR, REPLICAS
 from splitbrain.spec.releases import EVER, release_of
+from splitbrain.systems.redis.command import make_node
+from splitbrain.systems.redis.settings import MASTERS, MONITOR, REPLICAS
 
 
 def lines(tree: Tree) -> list[Setting]:

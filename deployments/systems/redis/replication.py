@@ -19,8 +19,8 @@ from splitbrain.configuration.rules.inputs import (
 )
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.redis.roles import at_address, is_sentinel, master_of
-from splitbrain.models.systems.redis.settings import argument, last, named, words
+from splitbrain.systems.redis.roles import at_address, is_sentinel, master_of
+from splitbrain.systems.redis.settings import argument, last, named, words
 
 _UNITS = {"": 1, "b": 1, "k": 10**3, "m": 10**6, "g": 10**9, "kb": 2**10, "mb": 2**20, "gb": 2**30}
 _REPLICA_BUFFER = 256 * 2**20

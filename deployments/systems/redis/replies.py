@@ -17,10 +17,10 @@ from splitbrain.configuration.observations import Observation, Unread
 from splitbrain.configuration.settings import Setting, Workload, integer
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.symptoms import with_symptoms
-from splitbrain.models.systems.redis import state
-from splitbrain.models.systems.redis.command import make_node
-from splitbrain.models.systems.redis.members import of_cluster, of_info, of_sentinels
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis import state
+from splitbrain.systems.redis.command import make_node
+from splitbrain.systems.redis.members import of_cluster, of_info, of_sentinels
+from splitbrain.systems.redis.settings import (
     MASTERS,
     MEMBER,
     MONITOR,
@@ -29,7 +29,7 @@ from splitbrain.models.systems.redis.settings import (
     SCHEMA,
     words,
 )
-from splitbrain.models.systems.redis.state import Record
+from splitbrain.systems.redis.state import Record
 
 _EMPTY = re.compile(r"\(empty (?:array|list or set|hash)\)")
 #: Lines that may look like prose: those of `--cluster check` and INFO, and fields in RESP3.

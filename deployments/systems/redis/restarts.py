@@ -9,10 +9,10 @@ from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.formats.directives import read_directives
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Setting, with_id
-from splitbrain.models.systems.redis import data
-from splitbrain.models.systems.redis.command import TOOLS, command_line, server_program
-from splitbrain.models.systems.redis.roles import is_sentinel
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis import data
+from splitbrain.systems.redis.command import TOOLS, command_line, server_program
+from splitbrain.systems.redis.roles import is_sentinel
+from splitbrain.systems.redis.settings import (
     MONITOR,
     SCHEMA,
     is_unresolved,

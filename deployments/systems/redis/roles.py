@@ -13,8 +13,8 @@ from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Platform
 from splitbrain.configuration.sources import Source
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.redis.command import REPLICATE
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.command import REPLICATE
+from splitbrain.systems.redis.settings import (
     ADDED_REPLICA,
     HOSTS,
     MASTERS,

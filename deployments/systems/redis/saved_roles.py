@@ -16,8 +16,8 @@ from splitbrain.configuration.rules.assumptions import (
 )
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform
-from splitbrain.models.systems.redis.images import file_kept_by_script, script_asks_sentinels
-from splitbrain.models.systems.redis.restarts import (
+from splitbrain.systems.redis.images import file_kept_by_script, script_asks_sentinels
+from splitbrain.systems.redis.restarts import (
     ROLE_NAMES,
     after_failover,
     deciding_questions,
@@ -26,8 +26,8 @@ from splitbrain.models.systems.redis.restarts import (
     named_file,
     servers,
 )
-from splitbrain.models.systems.redis.roles import is_sentinel
-from splitbrain.models.systems.redis.settings import named, release
+from splitbrain.systems.redis.roles import is_sentinel
+from splitbrain.systems.redis.settings import named, release
 
 OWN_FILE = (
     "Give each node its own settings file in a writable folder on a persistent volume, set its role"

@@ -12,8 +12,8 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError, refusal
 from splitbrain.configuration.schema import Schema, SettingSpec
 from splitbrain.configuration.settings import Setting, require_filled, require_variables, unfilled
-from splitbrain.models.systems.redis.unmodelled import TIMING, UNMODELLED
 from splitbrain.spec.releases import Release
+from splitbrain.systems.redis.unmodelled import TIMING, UNMODELLED
 
 MONITOR = "sentinel monitor"
 #: Facts from images, operators and command output. No line of a file can have such a name.

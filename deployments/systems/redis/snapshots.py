@@ -16,9 +16,9 @@ from splitbrain.configuration.rules.inputs import (
 )
 from splitbrain.configuration.rules.pitfalls import DIFFER
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.models.systems.redis.roles import at_address, is_cluster_node, master_of
-from splitbrain.models.systems.redis.settings import is_valkey, newest_release
 from splitbrain.spec.releases import Release, release_of
+from splitbrain.systems.redis.roles import at_address, is_cluster_node, master_of
+from splitbrain.systems.redis.settings import is_valkey, newest_release
 
 #: The RDB version from each release on. Valkey 9 has its own, and loads none of Redis after 11.
 _REDIS = {

@@ -7,23 +7,23 @@ from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.rules.causes import PROBES
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
-from splitbrain.models.systems.redis import command, operators, roles, snapshots
-from splitbrain.models.systems.redis.advice import RULES
-from splitbrain.models.systems.redis.charts import chart
-from splitbrain.models.systems.redis.checks import checks
-from splitbrain.models.systems.redis.cluster import advice as cluster_advice
-from splitbrain.models.systems.redis.cluster import mentions
-from splitbrain.models.systems.redis.cluster import scenarios as cluster_table
-from splitbrain.models.systems.redis.denials import DENIALS
-from splitbrain.models.systems.redis.distribution import DISTRIBUTION
-from splitbrain.models.systems.redis.grouping import grouping
-from splitbrain.models.systems.redis.images import IMAGES
-from splitbrain.models.systems.redis.network import facts, findings
-from splitbrain.models.systems.redis.replies import is_output, read_output
-from splitbrain.models.systems.redis.searches import REJOIN_PROBES
-from splitbrain.models.systems.redis.sentinel import advice as sentinel_advice
-from splitbrain.models.systems.redis.sentinel import scenarios as sentinel_table
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis import command, operators, roles, snapshots
+from splitbrain.systems.redis.advice import RULES
+from splitbrain.systems.redis.charts import chart
+from splitbrain.systems.redis.checks import checks
+from splitbrain.systems.redis.cluster import advice as cluster_advice
+from splitbrain.systems.redis.cluster import mentions
+from splitbrain.systems.redis.cluster import scenarios as cluster_table
+from splitbrain.systems.redis.denials import DENIALS
+from splitbrain.systems.redis.distribution import DISTRIBUTION
+from splitbrain.systems.redis.grouping import grouping
+from splitbrain.systems.redis.images import IMAGES
+from splitbrain.systems.redis.network import facts, findings
+from splitbrain.systems.redis.replies import is_output, read_output
+from splitbrain.systems.redis.searches import REJOIN_PROBES
+from splitbrain.systems.redis.sentinel import advice as sentinel_advice
+from splitbrain.systems.redis.sentinel import scenarios as sentinel_table
+from splitbrain.systems.redis.settings import (
     SCHEMA,
     newest_release,
     renamed,

@@ -25,7 +25,7 @@ from splitbrain.configuration.observations import (
 from splitbrain.configuration.settings import Setting, integer
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.symptoms import SEVERAL_LEADERS, STALLED, STOP_WRITES, contradiction
-from splitbrain.models.systems.redis.settings import words
+from splitbrain.systems.redis.settings import words
 from splitbrain.traces.characters import printable
 
 #: The fields of one master, replica or sentinel, or the settings of one server.

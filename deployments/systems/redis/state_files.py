@@ -18,18 +18,18 @@ from splitbrain.configuration.rules.inputs import (
 )
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform
-from splitbrain.models.systems.redis import data, fallbacks
-from splitbrain.models.systems.redis.command import REPLICATE, server_program
-from splitbrain.models.systems.redis.roles import is_cluster_node, is_sentinel
-from splitbrain.models.systems.redis.saved_roles import (
+from splitbrain.systems.redis import data, fallbacks
+from splitbrain.systems.redis.command import REPLICATE, server_program
+from splitbrain.systems.redis.roles import is_cluster_node, is_sentinel
+from splitbrain.systems.redis.saved_roles import (
     OWN_FILE,
     can_rewrite,
     role_lost_in_restart,
     settings_path,
     start_sends_replicaof,
 )
-from splitbrain.models.systems.redis.sentinel.facts import watched_instances
-from splitbrain.models.systems.redis.settings import SCHEMA, is_unresolved, named, text_of
+from splitbrain.systems.redis.sentinel.facts import watched_instances
+from splitbrain.systems.redis.settings import SCHEMA, is_unresolved, named, text_of
 
 
 def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:

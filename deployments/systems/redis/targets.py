@@ -12,8 +12,8 @@ from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_loopback, is_remote_ip
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting
-from splitbrain.models.systems.redis.roles import at_address, is_cluster_node, is_sentinel
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.roles import at_address, is_cluster_node, is_sentinel
+from splitbrain.systems.redis.settings import (
     HOSTS,
     MONITOR,
     is_unresolved,

@@ -6,8 +6,8 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.scenarios import ROLLING_RESTART, STABLE_LEADER, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.rocketmq.releases import DLEDGER_0_2, PROPOSED_SET, QUORUM_ACK, before
-from splitbrain.models.systems.rocketmq.scenarios import copies
-from splitbrain.models.systems.rocketmq.settings import PARAMETERS
+from splitbrain.systems.rocketmq.scenarios import copies
+from splitbrain.systems.rocketmq.settings import PARAMETERS
 
 _CAUSES = {
     "several-masters": "several brokers with one brokerName are masters, each with its own log",

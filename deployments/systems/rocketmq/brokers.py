@@ -11,10 +11,10 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec
 from splitbrain.models.rocketmq.releases import CURRENT, QUORUM_ACK, before
-from splitbrain.models.systems.rocketmq import wording
-from splitbrain.models.systems.rocketmq.denials import SHRINKS_UNCONFIRMED
-from splitbrain.models.systems.rocketmq.facts import ServerGroup, per_host
-from splitbrain.models.systems.rocketmq.settings import ID, NAME, ROLE, RocketmqServer
+from splitbrain.systems.rocketmq import wording
+from splitbrain.systems.rocketmq.denials import SHRINKS_UNCONFIRMED
+from splitbrain.systems.rocketmq.facts import ServerGroup, per_host
+from splitbrain.systems.rocketmq.settings import ID, NAME, ROLE, RocketmqServer
 
 #: From this release on, AutoSwitchHAService.removeConnection does not wait for the controller.
 _SHRINKS_ALONE = "5.4.0"

@@ -9,9 +9,9 @@ from splitbrain.configuration.discovery.assembly import overlay
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import RENDER, pod_count, refuse_shared_claim, within_limit
 from splitbrain.configuration.settings import Document, Workload
-from splitbrain.models.systems.rocketmq.launch import with_settings
-from splitbrain.models.systems.rocketmq.operator import pod
-from splitbrain.models.systems.rocketmq.settings import ID, JRAFT_PEERS, NAME, ROLE, parse
+from splitbrain.systems.rocketmq.launch import with_settings
+from splitbrain.systems.rocketmq.operator import pod
+from splitbrain.systems.rocketmq.settings import ID, JRAFT_PEERS, NAME, ROLE, parse
 
 _ASYNC = "ASYNC_MASTER"
 

@@ -8,9 +8,9 @@ from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.settings import require_variables
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.rocketmq.releases import TRIMMED
-from splitbrain.models.systems.rocketmq import brokers, quorums, wording
-from splitbrain.models.systems.rocketmq.facts import ServerGroup, modes, read_facts
-from splitbrain.models.systems.rocketmq.settings import DLEDGER_MODE, NAME, SCHEMA, RocketmqServer
+from splitbrain.systems.rocketmq import brokers, quorums, wording
+from splitbrain.systems.rocketmq.facts import ServerGroup, modes, read_facts
+from splitbrain.systems.rocketmq.settings import DLEDGER_MODE, NAME, SCHEMA, RocketmqServer
 from splitbrain.traces.characters import printable
 
 

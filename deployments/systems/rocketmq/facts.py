@@ -22,8 +22,9 @@ from splitbrain.models.rocketmq.releases import (
     DLEDGER_0_2,
     QUORUM_ACK,
 )
-from splitbrain.models.systems.rocketmq.launch import IMAGES, program
-from splitbrain.models.systems.rocketmq.settings import (
+from splitbrain.spec.releases import release_of
+from splitbrain.systems.rocketmq.launch import IMAGES, program
+from splitbrain.systems.rocketmq.settings import (
     CLUSTER,
     CONTROLLER_MODE,
     CONTROLLER_PEERS,
@@ -36,7 +37,6 @@ from splitbrain.models.systems.rocketmq.settings import (
     UNCLEAN,
     RocketmqServer,
 )
-from splitbrain.spec.releases import release_of
 
 #: A file without a process is a broker's or a controller's if it has one of these.
 BROKER_MARKS = (NAME, CLUSTER, ROLE, PEERS, CONTROLLER_MODE, "flushDiskType", "brokerIP1")

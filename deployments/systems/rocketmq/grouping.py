@@ -10,8 +10,8 @@ from splitbrain.configuration.grouping.proximity import folder, nearest
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
-from splitbrain.models.systems.rocketmq.facts import group_key, kind, layout_of, ledger_of
-from splitbrain.models.systems.rocketmq.settings import (
+from splitbrain.systems.rocketmq.facts import group_key, kind, layout_of, ledger_of
+from splitbrain.systems.rocketmq.settings import (
     CONTROLLER_MODE,
     CONTROLLER_PEERS,
     ID,

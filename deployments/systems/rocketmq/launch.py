@@ -20,7 +20,7 @@ from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting, require_variables
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
-from splitbrain.models.systems.rocketmq.settings import (
+from splitbrain.systems.rocketmq.settings import (
     CONTROLLER_MODE,
     DLEDGER_MODE,
     EMBEDDED,

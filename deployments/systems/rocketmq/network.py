@@ -8,8 +8,8 @@ from splitbrain.configuration.facts import Address, Facts
 from splitbrain.configuration.rules.pitfalls import amount, by_name, plain
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.rocketmq.facts import directories, kind, modes, read_facts
-from splitbrain.models.systems.rocketmq.settings import (
+from splitbrain.systems.rocketmq.facts import directories, kind, modes, read_facts
+from splitbrain.systems.rocketmq.settings import (
     CONTROLLER_PEERS,
     DLEDGER_MODE,
     JRAFT_PEERS,

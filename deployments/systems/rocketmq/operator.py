@@ -18,8 +18,8 @@ from splitbrain.configuration.settings import (
     Workload,
     require_variables,
 )
-from splitbrain.models.systems.rocketmq.launch import version, with_settings
-from splitbrain.models.systems.rocketmq.settings import (
+from splitbrain.systems.rocketmq.launch import version, with_settings
+from splitbrain.systems.rocketmq.settings import (
     CLUSTER,
     CONTROLLER_MODE,
     CONTROLLER_PEERS,

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.pitfalls import Pitfall, by_name, harmful, one_of, plain
-from splitbrain.models.systems.rocketmq.settings import ROLE
+from splitbrain.systems.rocketmq.settings import ROLE
 
 _PITFALLS = (
     # The permission to write is the bit with the value 2.

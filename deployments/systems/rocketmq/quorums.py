@@ -5,9 +5,9 @@ from attrs import evolve
 from splitbrain.configuration.rules.quorum import voter_warnings
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec
-from splitbrain.models.systems.rocketmq import wording
-from splitbrain.models.systems.rocketmq.facts import Peers, ServerGroup, peer_lists, per_host
-from splitbrain.models.systems.rocketmq.settings import CONTROLLER_PEERS, JRAFT_PEERS, PEERS
+from splitbrain.systems.rocketmq import wording
+from splitbrain.systems.rocketmq.facts import Peers, ServerGroup, peer_lists, per_host
+from splitbrain.systems.rocketmq.settings import CONTROLLER_PEERS, JRAFT_PEERS, PEERS
 
 
 def dledger(group: ServerGroup) -> CheckSpec:

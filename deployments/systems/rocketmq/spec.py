@@ -8,13 +8,13 @@ from splitbrain.configuration.rules.causes import PROBES
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
-from splitbrain.models.systems.rocketmq import advice, charts, launch, network, operator, scenarios
-from splitbrain.models.systems.rocketmq.checks import checks
-from splitbrain.models.systems.rocketmq.denials import DENIALS
-from splitbrain.models.systems.rocketmq.facts import BROKER_MARKS, CONTROLLER_MARKS
-from splitbrain.models.systems.rocketmq.grouping import grouping, membership
-from splitbrain.models.systems.rocketmq.pitfalls import findings
-from splitbrain.models.systems.rocketmq.settings import ID, NAME, SCHEMA, parse
+from splitbrain.systems.rocketmq import advice, charts, launch, network, operator, scenarios
+from splitbrain.systems.rocketmq.checks import checks
+from splitbrain.systems.rocketmq.denials import DENIALS
+from splitbrain.systems.rocketmq.facts import BROKER_MARKS, CONTROLLER_MARKS
+from splitbrain.systems.rocketmq.grouping import grouping, membership
+from splitbrain.systems.rocketmq.pitfalls import findings
+from splitbrain.systems.rocketmq.settings import ID, NAME, SCHEMA, parse
 
 _MARKS = (*BROKER_MARKS, *CONTROLLER_MARKS)
 

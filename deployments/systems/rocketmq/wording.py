@@ -5,8 +5,8 @@ from attrs import evolve
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.models.rocketmq.releases import CURRENT, TRIMMED
-from splitbrain.models.systems.rocketmq.facts import ServerGroup
-from splitbrain.models.systems.rocketmq.settings import (
+from splitbrain.systems.rocketmq.facts import ServerGroup
+from splitbrain.systems.rocketmq.settings import (
     CONTROLLER_MODE,
     DLEDGER_MODE,
     ID,

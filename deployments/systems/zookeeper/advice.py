@@ -22,18 +22,18 @@ from splitbrain.configuration.scenarios import (
     Violation,
 )
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.zookeeper import versions
-from splitbrain.models.systems.zookeeper.ensemble import Ensemble, difference
-from splitbrain.models.systems.zookeeper.inputs import overridden_servers
-from splitbrain.models.systems.zookeeper.scenarios import (
+from splitbrain.systems.zookeeper import versions
+from splitbrain.systems.zookeeper.ensemble import Ensemble, difference
+from splitbrain.systems.zookeeper.inputs import overridden_servers
+from splitbrain.systems.zookeeper.scenarios import (
     AVAILABILITY,
     DATA_LOSS,
     RESTARTS,
     real_layout,
 )
-from splitbrain.models.systems.zookeeper.servers import ZooServer
-from splitbrain.models.systems.zookeeper.settings import MYID
-from splitbrain.models.systems.zookeeper.versions import UPGRADE
+from splitbrain.systems.zookeeper.servers import ZooServer
+from splitbrain.systems.zookeeper.settings import MYID
+from splitbrain.systems.zookeeper.versions import UPGRADE
 
 RULES = {
     "zookeeper/different-lists": "Servers disagree on the voters, groups or weights.",

@@ -8,12 +8,12 @@ from splitbrain.configuration.health import facts_of, of_majority
 from splitbrain.configuration.rules.quorum import shared_hosts
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.zookeeper import advice, clients, versions, wording
-from splitbrain.models.systems.zookeeper.ensemble import Ensemble
-from splitbrain.models.systems.zookeeper.facts import ZooKeeperFacts, read_facts
-from splitbrain.models.systems.zookeeper.inputs import CONF_OUTPUT, SERVER_LIST
-from splitbrain.models.systems.zookeeper.output import misfits
 from splitbrain.models.zab.layout import Rule
+from splitbrain.systems.zookeeper import advice, clients, versions, wording
+from splitbrain.systems.zookeeper.ensemble import Ensemble
+from splitbrain.systems.zookeeper.facts import ZooKeeperFacts, read_facts
+from splitbrain.systems.zookeeper.inputs import CONF_OUTPUT, SERVER_LIST
+from splitbrain.systems.zookeeper.output import misfits
 
 Parameters = Iterator[tuple[str, Value]]
 

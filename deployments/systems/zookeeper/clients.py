@@ -15,9 +15,9 @@ from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.sources import Source, variant_of
 from splitbrain.configuration.system import Grouping
-from splitbrain.models.systems.zookeeper.id_files import share_out_id_files
-from splitbrain.models.systems.zookeeper.inputs import ID_FILE
-from splitbrain.models.systems.zookeeper.servers import membership
+from splitbrain.systems.zookeeper.id_files import share_out_id_files
+from splitbrain.systems.zookeeper.inputs import ID_FILE
+from splitbrain.systems.zookeeper.servers import membership
 
 CLIENT = "connection string"
 _CONNECT = "zookeeper.connect"

@@ -8,9 +8,9 @@ from attrs import frozen
 from splitbrain.configuration.diagnostics import ContradictionError, InputError
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.zookeeper.members import ServerLine
-from splitbrain.models.systems.zookeeper.servers import ZooServer
 from splitbrain.models.zab.layout import Rule
+from splitbrain.systems.zookeeper.members import ServerLine
+from splitbrain.systems.zookeeper.servers import ZooServer
 
 
 @frozen

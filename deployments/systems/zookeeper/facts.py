@@ -9,11 +9,11 @@ from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.zookeeper.ensemble import Ensemble, assemble
-from splitbrain.models.systems.zookeeper.id_files import read_servers
-from splitbrain.models.systems.zookeeper.inputs import SERVER_LIST
-from splitbrain.models.systems.zookeeper.servers import ZooServer, read_server
-from splitbrain.models.systems.zookeeper.validation import validate
+from splitbrain.systems.zookeeper.ensemble import Ensemble, assemble
+from splitbrain.systems.zookeeper.id_files import read_servers
+from splitbrain.systems.zookeeper.inputs import SERVER_LIST
+from splitbrain.systems.zookeeper.servers import ZooServer, read_server
+from splitbrain.systems.zookeeper.validation import validate
 
 
 @frozen(kw_only=True)

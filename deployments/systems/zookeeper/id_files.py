@@ -11,9 +11,9 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError
 from splitbrain.configuration.grouping.proximity import nearest
 from splitbrain.configuration.rules.assumptions import APART
 from splitbrain.configuration.rules.runner import rule
-from splitbrain.models.systems.zookeeper.inputs import ID_FILE, SERVER_LIST
-from splitbrain.models.systems.zookeeper.servers import ZooServer, read_server
-from splitbrain.models.systems.zookeeper.settings import MYID
+from splitbrain.systems.zookeeper.inputs import ID_FILE, SERVER_LIST
+from splitbrain.systems.zookeeper.servers import ZooServer, read_server
+from splitbrain.systems.zookeeper.settings import MYID
 
 
 def share_out_id_files(files: Sequence[Node], groups: Sequence[list[Node]]) -> None:

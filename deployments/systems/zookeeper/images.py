@@ -16,9 +16,9 @@ from splitbrain.configuration.java import split_options
 from splitbrain.configuration.pods import size_of
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Guess, Setting, require_variables
-from splitbrain.models.systems.zookeeper import pulsar
-from splitbrain.models.systems.zookeeper.settings import MYID
 from splitbrain.spec.releases import Release
+from splitbrain.systems.zookeeper import pulsar
+from splitbrain.systems.zookeeper.settings import MYID
 from splitbrain.traces.characters import printable
 
 _TUTORIAL_PUBLISHERS = re.compile(

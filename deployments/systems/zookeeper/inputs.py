@@ -16,9 +16,9 @@ from splitbrain.configuration.process import Files, Process
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import CommandLine
-from splitbrain.models.systems.zookeeper.images import start_zookeeper
-from splitbrain.models.systems.zookeeper.output import read_state
-from splitbrain.models.systems.zookeeper.settings import MYID, PROPERTY, SCHEMA
+from splitbrain.systems.zookeeper.images import start_zookeeper
+from splitbrain.systems.zookeeper.output import read_state
+from splitbrain.systems.zookeeper.settings import MYID, PROPERTY, SCHEMA
 from splitbrain.traces.characters import printable
 
 CONF_OUTPUT = "conf output"

@@ -19,12 +19,12 @@ from splitbrain.configuration.rules.reachability import (
 )
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.zookeeper import pitfalls
-from splitbrain.models.systems.zookeeper.id_files import read_servers, unused_file_has_a_wrong_id
-from splitbrain.models.systems.zookeeper.images import OFFICIAL
-from splitbrain.models.systems.zookeeper.members import ServerLine
-from splitbrain.models.systems.zookeeper.servers import ZooServer
 from splitbrain.spec.releases import EVER
+from splitbrain.systems.zookeeper import pitfalls
+from splitbrain.systems.zookeeper.id_files import read_servers, unused_file_has_a_wrong_id
+from splitbrain.systems.zookeeper.images import OFFICIAL
+from splitbrain.systems.zookeeper.members import ServerLine
+from splitbrain.systems.zookeeper.servers import ZooServer
 
 #: Where the common images and tutorials keep the data.
 _USUAL = (

@@ -13,9 +13,9 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import RENDER, persistence, size_of, version_of
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Document, Setting, Workload
-from splitbrain.models.systems import confluent_platform as platform
-from splitbrain.models.systems.zookeeper.images import generated
-from splitbrain.models.systems.zookeeper.settings import MYID, PROPERTY
+from splitbrain.systems import confluent_platform as platform
+from splitbrain.systems.zookeeper.images import generated
+from splitbrain.systems.zookeeper.settings import MYID, PROPERTY
 
 _MANAGED = ("server.", "dataDir", "dataLogDir")
 #: Strimzi ignores settings with these prefixes in `spec.zookeeper.config`.

@@ -27,9 +27,9 @@ from splitbrain.configuration.rules.pitfalls import (
 from splitbrain.configuration.rules.reachability import is_loopback
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting
-from splitbrain.models.systems.zookeeper.servers import ZooServer
-from splitbrain.models.systems.zookeeper.settings import PROPERTY
 from splitbrain.spec.releases import EVER
+from splitbrain.systems.zookeeper.servers import ZooServer
+from splitbrain.systems.zookeeper.settings import PROPERTY
 
 _PITFALLS = (
     short_timeout("cnxTimeout", 1000, "fails a connection for an election"),

@@ -14,16 +14,16 @@ from splitbrain.configuration.process import Storage
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
 from splitbrain.configuration.sources import Source
-from splitbrain.models.systems.zookeeper import inputs
-from splitbrain.models.systems.zookeeper.members import (
+from splitbrain.spec.releases import Release
+from splitbrain.systems.zookeeper import inputs
+from splitbrain.systems.zookeeper.members import (
     ServerLine,
     ServerList,
     number,
     read_list,
     refused,
 )
-from splitbrain.models.systems.zookeeper.settings import MYID, PROPERTY
-from splitbrain.spec.releases import Release
+from splitbrain.systems.zookeeper.settings import MYID, PROPERTY
 
 _LIST = re.compile(r"(?:ZOO|ZK|ZOOKEEPER)_SERVER(?:S|_[2-9])")
 _HOST_FOLDER = re.compile(

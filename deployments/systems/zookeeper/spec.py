@@ -5,15 +5,15 @@ from functools import partial
 from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
-from splitbrain.models.systems import confluent_platform
-from splitbrain.models.systems.zookeeper import advice, clients, images, inputs, operators
-from splitbrain.models.systems.zookeeper.checks import checks
-from splitbrain.models.systems.zookeeper.denials import DENIALS
-from splitbrain.models.systems.zookeeper.network import facts, findings
-from splitbrain.models.systems.zookeeper.output import SENTENCES
-from splitbrain.models.systems.zookeeper.scenarios import FACTS, REJOIN_PROBES, scenarios
-from splitbrain.models.systems.zookeeper.servers import membership
-from splitbrain.models.systems.zookeeper.settings import SCHEMA
+from splitbrain.systems import confluent_platform
+from splitbrain.systems.zookeeper import advice, clients, images, inputs, operators
+from splitbrain.systems.zookeeper.checks import checks
+from splitbrain.systems.zookeeper.denials import DENIALS
+from splitbrain.systems.zookeeper.network import facts, findings
+from splitbrain.systems.zookeeper.output import SENTENCES
+from splitbrain.systems.zookeeper.scenarios import FACTS, REJOIN_PROBES, scenarios
+from splitbrain.systems.zookeeper.servers import membership
+from splitbrain.systems.zookeeper.settings import SCHEMA
 
 SYSTEM = SystemSpec(
     title="ZooKeeper",

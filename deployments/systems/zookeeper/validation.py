@@ -9,9 +9,9 @@ from splitbrain.configuration.rules.assumptions import APART, SEARCHED, UNSTABLE
 from splitbrain.configuration.rules.inputs import require_known
 from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting, unfilled
-from splitbrain.models.systems.zookeeper.inputs import MEMBERSHIP
-from splitbrain.models.systems.zookeeper.members import number, refused
-from splitbrain.models.systems.zookeeper.servers import ZooServer, ignored_list
+from splitbrain.systems.zookeeper.inputs import MEMBERSHIP
+from splitbrain.systems.zookeeper.members import number, refused
+from splitbrain.systems.zookeeper.servers import ZooServer, ignored_list
 
 _INTEGERS = """tickTime initLimit syncLimit clientPort secureClientPort observerMasterPort electionAlg
 maxClientCnxns minSessionTimeout maxSessionTimeout autopurge.snapRetainCount autopurge.purgeInterval

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.schema import Value, derived
-from splitbrain.models.systems.zookeeper.servers import ZooServer
 from splitbrain.spec.releases import Release
+from splitbrain.systems.zookeeper.servers import ZooServer
 
 UPGRADE = "Upgrade to the latest patch of 3.9."
 #: The catalogue has no model of these tickets.

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
-from splitbrain.models.systems.zookeeper.facts import ZooKeeperFacts
 from splitbrain.spec.releases import EVER
+from splitbrain.systems.zookeeper.facts import ZooKeeperFacts
 
 SINGLE_SERVER = "one server alone: no replica and no failover"
 

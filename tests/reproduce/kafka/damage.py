@@ -11,10 +11,10 @@ from splitbrain.models.kafka_failover.driver import FailoverDriver
 from splitbrain.models.kafka_failover.model import KafkaFailover
 from splitbrain.models.kraft.driver import KraftDriver
 from splitbrain.models.kraft.model import Kraft
-from splitbrain.models.systems.kafka.state import MAX_LAG_MILLISECONDS
 from splitbrain.reproduce.cluster import Cluster
 from splitbrain.reproduce.servers import attach
 from splitbrain.reproduce.waiting import until
+from splitbrain.systems.kafka.state import MAX_LAG_MILLISECONDS
 
 
 def formed(driver, program):

@@ -5,7 +5,7 @@ import pytest
 from splitbrain.configuration.settings import Guess
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
-from splitbrain.models.systems.consul.scenarios import scenarios
+from splitbrain.systems.consul.scenarios import scenarios
 from tests.support.systems import audited, configured, write
 from tests.systems.consul.inputs import AGENT, SERVER, chart, compose, server, three
 

@@ -8,7 +8,7 @@ from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.jobs import Job, scenario_plan
 from splitbrain.failures.searcher import Searcher
 from splitbrain.loading.registry import find
-from splitbrain.models.systems.consul.scenarios import FAULTS, LOSS, SPLIT, can_split, reduced
+from splitbrain.systems.consul.scenarios import FAULTS, LOSS, SPLIT, can_split, reduced
 from tests.support.systems import configured
 
 RECOMMENDED = Path(__file__).parent / "contract" / "recommended-3"

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from splitbrain.errors import ConfigurationError
-from splitbrain.models.systems.elasticsearch.names import INITIAL, SEEDS
+from splitbrain.systems.elasticsearch.names import INITIAL, SEEDS
 from tests.support.systems import configured, write
 
 BASE = {"node.name": "@", SEEDS: "a,b,c", INITIAL: "a,b,c"}

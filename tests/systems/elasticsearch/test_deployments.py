@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.models.systems.elasticsearch.names import INITIAL, INITIAL_MANAGERS, MINIMUM, SEEDS
+from splitbrain.systems.elasticsearch.names import INITIAL, INITIAL_MANAGERS, MINIMUM, SEEDS
 from tests.support.systems import audited, family, judged, write
 from tests.systems.elasticsearch.reading import (
     check_of,

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.models.systems.elasticsearch.names import INITIAL, SEEDS
+from splitbrain.systems.elasticsearch.names import INITIAL, SEEDS
 from tests.support.systems import audited, inventory, write
 from tests.systems.elasticsearch.reading import check_of, compose
 

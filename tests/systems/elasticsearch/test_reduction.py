@@ -5,7 +5,7 @@ import pytest
 from splitbrain import check
 from splitbrain.models.elasticsearch.model import Elasticsearch
 from splitbrain.models.elasticsearch_zen2.model import ElasticsearchZen2
-from splitbrain.models.systems.elasticsearch.zen_scenarios import FAULTS, availability
+from splitbrain.systems.elasticsearch.zen_scenarios import FAULTS, availability
 from tests.support.systems import judged
 from tests.systems.elasticsearch.reading import read
 

@@ -5,7 +5,7 @@ import pytest
 from splitbrain.configuration.scenarios import one_each
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
-from splitbrain.models.systems.elasticsearch.names import INITIAL, MINIMUM, SEEDS
+from splitbrain.systems.elasticsearch.names import INITIAL, MINIMUM, SEEDS
 from tests.systems.elasticsearch.reading import check_of, compose, eck, zone
 
 MASTER, DATA = {"node.roles": "master"}, {"node.roles": "master,data"}

@@ -7,10 +7,10 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from splitbrain.errors import ConfigurationError
-from splitbrain.models.systems.elasticsearch.names import HOSTS, INITIAL, MASTER, MINIMUM
-from splitbrain.models.systems.elasticsearch.nodes import eligible
-from splitbrain.models.systems.elasticsearch.settings import SCHEMA
-from splitbrain.models.systems.elasticsearch.voters import count
+from splitbrain.systems.elasticsearch.names import HOSTS, INITIAL, MASTER, MINIMUM
+from splitbrain.systems.elasticsearch.nodes import eligible
+from splitbrain.systems.elasticsearch.settings import SCHEMA
+from splitbrain.systems.elasticsearch.voters import count
 from tests.support.systems import configured, judged
 from tests.systems.elasticsearch.reading import check_of, read, refusal, unspecified, warnings
 

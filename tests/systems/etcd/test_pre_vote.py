@@ -9,7 +9,7 @@ from attrs import evolve
 from splitbrain.configuration.scenarios import Search
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
-from splitbrain.models.systems.etcd.scenarios import scenarios
+from splitbrain.systems.etcd.scenarios import scenarios
 from tests.support.systems import configured
 from tests.tiers.markers import marked
 

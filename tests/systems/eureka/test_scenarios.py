@@ -8,7 +8,7 @@ from attrs import evolve
 
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
-from splitbrain.models.systems.eureka.scenarios import scenarios
+from splitbrain.systems.eureka.scenarios import scenarios
 from tests.support.systems import configured
 
 MESH = Path(__file__).parent / "contract/recommended-3/application.yml"

@@ -3,7 +3,7 @@
 import pytest
 import yaml
 
-from splitbrain.models.systems.kafka.spec import SYSTEM
+from splitbrain.systems.kafka.spec import SYSTEM
 from tests.support.systems import audited, configured, write
 from tests.systems.kafka.deployments import (
     PROPERTIES,

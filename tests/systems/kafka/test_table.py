@@ -12,7 +12,7 @@ from splitbrain.failures.searcher import Searcher
 from splitbrain.models.kafka.model import Kafka
 from splitbrain.models.kafka_failover.model import KafkaFailover
 from splitbrain.models.kraft.model import Kraft
-from splitbrain.models.systems.kafka.scenarios import ELR
+from splitbrain.systems.kafka.scenarios import ELR
 from tests.support.systems import configured
 
 RECOMMENDED = Path(__file__).parent / "contract" / "recommended-3" / "compose.yml"

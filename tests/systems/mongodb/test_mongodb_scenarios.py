@@ -9,8 +9,8 @@ from splitbrain.configuration.scenarios import STABLE_LEADER, NotSearched
 from splitbrain.models.mongodb.model import Mongodb
 from splitbrain.models.mongodb.topology import topology
 from splitbrain.models.mongodb_pv0.model import MongodbPv0
-from splitbrain.models.systems.mongodb.reduction import MarkedTopology, reduced
-from splitbrain.models.systems.mongodb.scenarios import FACTS, scenarios, searches
+from splitbrain.systems.mongodb.reduction import MarkedTopology, reduced
+from splitbrain.systems.mongodb.scenarios import FACTS, scenarios, searches
 from tests.support.systems import audited, judged, notable, write
 from tests.systems.mongodb.deployments import ARBITER, MAJORITY, deployed, initiate
 from tests.tiers.markers import marked

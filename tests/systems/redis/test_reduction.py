@@ -6,9 +6,9 @@ import pytest
 
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
-from splitbrain.models.systems.redis.cluster import scenarios as cluster_table
-from splitbrain.models.systems.redis.searches import reduce_replicas
-from splitbrain.models.systems.redis.sentinel import scenarios as sentinel_table
+from splitbrain.systems.redis.cluster import scenarios as cluster_table
+from splitbrain.systems.redis.searches import reduce_replicas
+from splitbrain.systems.redis.sentinel import scenarios as sentinel_table
 from tests.systems.redis.deployments import cluster, sentinel
 from tests.tiers.markers import marked
 

@@ -5,10 +5,10 @@ import yaml
 from attrs import evolve
 
 from splitbrain.configuration.diagnostics import InputError
-from splitbrain.models.systems.zookeeper.checks import checks
-from splitbrain.models.systems.zookeeper.clients import CLIENT
-from splitbrain.models.systems.zookeeper.versions import open_bugs
 from splitbrain.spec.releases import release_of
+from splitbrain.systems.zookeeper.checks import checks
+from splitbrain.systems.zookeeper.clients import CLIENT
+from splitbrain.systems.zookeeper.versions import open_bugs
 from tests.support.systems import audited, with_unread, write
 from tests.systems.zookeeper.deployments import ZOO
 

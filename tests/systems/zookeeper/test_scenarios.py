@@ -9,9 +9,9 @@ from attrs import evolve
 from splitbrain.errors import ModelError
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
-from splitbrain.models.systems.zookeeper.scenarios import scenarios
 from splitbrain.models.zab.model import Zab
 from splitbrain.models.zab.quorums import is_quorum
+from splitbrain.systems.zookeeper.scenarios import scenarios
 from tests.support.systems import configured
 
 THREE = Path(__file__).parent / "contract/recommended-3/zoo.cfg"

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.scenarios import Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.redis.advice import (
+from splitbrain.systems.redis.advice import (
     AVAILABILITY,
     IN_PARTITION,
     data_fixes,
@@ -13,7 +13,7 @@ from splitbrain.models.systems.redis.advice import (
     explain_safety,
     finding,
 )
-from splitbrain.models.systems.redis.searches import profiles
+from splitbrain.systems.redis.searches import profiles
 
 
 def failover_required(values: Values) -> bool:

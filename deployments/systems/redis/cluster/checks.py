@@ -17,21 +17,21 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.redis import access, data
-from splitbrain.models.systems.redis.cluster import wording
-from splitbrain.models.systems.redis.cluster.facts import (
+from splitbrain.systems.redis import access, data
+from splitbrain.systems.redis.cluster import wording
+from splitbrain.systems.redis.cluster.facts import (
     ClusterLayout,
     RedisClusterFacts,
     read_facts,
 )
-from splitbrain.models.systems.redis.cluster.mentions import require_all_members
-from splitbrain.models.systems.redis.cluster.topology import (
+from splitbrain.systems.redis.cluster.mentions import require_all_members
+from splitbrain.systems.redis.cluster.topology import (
     ClusterMember,
     ClusterShape,
     cluster_is_unsettled,
     members,
 )
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.settings import (
     MASTERS,
     SCHEMA,
     named,

@@ -7,15 +7,15 @@ from pathlib import PurePath
 from attrs import field, frozen
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.models.systems.redis.cluster.topology import (
+from splitbrain.systems.redis.cluster.topology import (
     ClusterMember,
     ClusterShape,
     members,
     topologies,
 )
-from splitbrain.models.systems.redis.command import make_node
-from splitbrain.models.systems.redis.roles import at_address, master_of
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.command import make_node
+from splitbrain.systems.redis.roles import at_address, master_of
+from splitbrain.systems.redis.settings import (
     SCHEMA,
     named,
     rejected,

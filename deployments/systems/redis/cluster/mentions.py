@@ -12,8 +12,8 @@ from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.sources import Source, variant_of
 from splitbrain.host.ospath import Path
-from splitbrain.models.systems.redis.command import make_node, windows_commands
-from splitbrain.models.systems.redis.settings import MEMBER, REPLICAS, named, words
+from splitbrain.systems.redis.command import make_node, windows_commands
+from splitbrain.systems.redis.settings import MEMBER, REPLICAS, named, words
 
 #: The fragment, and its only setting: the replicas per master, then the number of nodes if known.
 MENTION = "mentioned create command"

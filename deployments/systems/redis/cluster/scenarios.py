@@ -19,7 +19,7 @@ from splitbrain.configuration.scenarios import (
     too_few_for_two_down,
 )
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.redis.searches import (
+from splitbrain.systems.redis.searches import (
     hosts,
     profiles,
     reduce_replicas,

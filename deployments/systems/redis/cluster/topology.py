@@ -12,10 +12,10 @@ from splitbrain.configuration.diagnostics import ContradictionError, Diagnostic,
 from splitbrain.configuration.rules import runner
 from splitbrain.configuration.rules.assumptions import UNSETTLED
 from splitbrain.configuration.settings import Guess, Setting
-from splitbrain.models.systems.redis.cluster import mentions
-from splitbrain.models.systems.redis.data import bounded
-from splitbrain.models.systems.redis.roles import Address
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.cluster import mentions
+from splitbrain.systems.redis.data import bounded
+from splitbrain.systems.redis.roles import Address
+from splitbrain.systems.redis.settings import (
     ADDED_REPLICA,
     HOSTS,
     MASTERS,

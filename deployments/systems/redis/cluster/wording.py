@@ -8,7 +8,7 @@ from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Place, UnknownValueError
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Guess
-from splitbrain.models.systems.redis.cluster.topology import (
+from splitbrain.systems.redis.cluster.topology import (
     ClusterShape,
 )
 

@@ -24,8 +24,8 @@ from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import STABLE_LEADER, TWO_DOWN, Violation
 from splitbrain.configuration.settings import ON_DOCKER
 from splitbrain.configuration.system import CheckSpec, Fix, Values
-from splitbrain.models.systems.redis.access import replication_denied, without_channel
-from splitbrain.models.systems.redis.advice import (
+from splitbrain.systems.redis.access import replication_denied, without_channel
+from splitbrain.systems.redis.advice import (
     AVAILABILITY,
     acl_cause,
     data_fixes,
@@ -33,11 +33,11 @@ from splitbrain.models.systems.redis.advice import (
     explain_safety,
     finding,
 )
-from splitbrain.models.systems.redis.roles import is_service_name
-from splitbrain.models.systems.redis.searches import profiles
-from splitbrain.models.systems.redis.sentinel.monitors import MasterView
-from splitbrain.models.systems.redis.sentinel.scenarios import votes_needed
-from splitbrain.models.systems.redis.settings import MONITOR, argument, last, named, release, words
+from splitbrain.systems.redis.roles import is_service_name
+from splitbrain.systems.redis.searches import profiles
+from splitbrain.systems.redis.sentinel.monitors import MasterView
+from splitbrain.systems.redis.sentinel.scenarios import votes_needed
+from splitbrain.systems.redis.settings import MONITOR, argument, last, named, release, words
 from splitbrain.traces.wording.scope import amount
 
 #: The interval, in milliseconds, at which a sentinel polls the replica that it promotes.

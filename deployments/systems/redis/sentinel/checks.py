@@ -11,13 +11,13 @@ from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import CheckSpec, Values
-from splitbrain.models.systems.redis import access, acl, data
-from splitbrain.models.systems.redis.sentinel import voters, wording
-from splitbrain.models.systems.redis.sentinel.advice import warnings
-from splitbrain.models.systems.redis.sentinel.facts import SentinelFacts, read_facts
-from splitbrain.models.systems.redis.sentinel.instances import Instances
-from splitbrain.models.systems.redis.sentinel.monitors import MasterView
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis import access, acl, data
+from splitbrain.systems.redis.sentinel import voters, wording
+from splitbrain.systems.redis.sentinel.advice import warnings
+from splitbrain.systems.redis.sentinel.facts import SentinelFacts, read_facts
+from splitbrain.systems.redis.sentinel.instances import Instances
+from splitbrain.systems.redis.sentinel.monitors import MasterView
+from splitbrain.systems.redis.settings import (
     RESTARTS_AS_REPLICA,
     is_placeholder,
     named,
@@ -25,7 +25,7 @@ from splitbrain.models.systems.redis.settings import (
     text_of,
     words,
 )
-from splitbrain.models.systems.redis.state import UNNAMED, sentinel_health, with_masters
+from splitbrain.systems.redis.state import UNNAMED, sentinel_health, with_masters
 from splitbrain.traces.characters import printable
 
 

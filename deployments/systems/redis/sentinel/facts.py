@@ -10,22 +10,22 @@ from splitbrain.configuration.formats.directives import overlay
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.system import Values
-from splitbrain.models.systems.redis import data
-from splitbrain.models.systems.redis.command import REPLICATE, make_node
-from splitbrain.models.systems.redis.roles import (
+from splitbrain.systems.redis import data
+from splitbrain.systems.redis.command import REPLICATE, make_node
+from splitbrain.systems.redis.roles import (
     at_address,
     is_cluster_node,
     is_sentinel,
     is_service_name,
     master_of,
 )
-from splitbrain.models.systems.redis.sentinel.instances import Instances, find_instances
-from splitbrain.models.systems.redis.sentinel.monitors import (
+from splitbrain.systems.redis.sentinel.instances import Instances, find_instances
+from splitbrain.systems.redis.sentinel.monitors import (
     MasterView,
     by_master,
     check_peer_passwords,
 )
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.settings import (
     OBSERVED,
     named,
     text_of,

@@ -6,15 +6,15 @@ from collections.abc import Sequence
 from attrs import frozen
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.models.systems.redis.roles import (
+from splitbrain.systems.redis.roles import (
     Address,
     at_address,
     is_service_name,
     master_of,
     ports,
 )
-from splitbrain.models.systems.redis.sentinel.monitors import MasterView
-from splitbrain.models.systems.redis.settings import is_placeholder, is_unresolved, named
+from splitbrain.systems.redis.sentinel.monitors import MasterView
+from splitbrain.systems.redis.settings import is_placeholder, is_unresolved, named
 
 
 @frozen

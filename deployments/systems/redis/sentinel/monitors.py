@@ -10,10 +10,10 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import ContradictionError, UnknownValueError
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
 from splitbrain.errors import did_you_mean
-from splitbrain.models.systems.redis.access import denied
-from splitbrain.models.systems.redis.acl import VOTING
-from splitbrain.models.systems.redis.roles import Address
-from splitbrain.models.systems.redis.settings import (
+from splitbrain.systems.redis.access import denied
+from splitbrain.systems.redis.acl import VOTING
+from splitbrain.systems.redis.roles import Address
+from splitbrain.systems.redis.settings import (
     MASTER_OPTIONS,
     MONITOR,
     SENTINEL_OPTIONS,

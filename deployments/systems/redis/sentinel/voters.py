@@ -8,13 +8,13 @@ from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import Values
 from splitbrain.models.redis_common.per_node import joined
-from splitbrain.models.systems.redis.data import bounded
-from splitbrain.models.systems.redis.roles import at_address
-from splitbrain.models.systems.redis.sentinel import wording
-from splitbrain.models.systems.redis.sentinel.facts import SentinelFacts
-from splitbrain.models.systems.redis.sentinel.instances import Instances
-from splitbrain.models.systems.redis.sentinel.monitors import MasterView
-from splitbrain.models.systems.redis.settings import is_placeholder, is_unresolved, words
+from splitbrain.systems.redis.data import bounded
+from splitbrain.systems.redis.roles import at_address
+from splitbrain.systems.redis.sentinel import wording
+from splitbrain.systems.redis.sentinel.facts import SentinelFacts
+from splitbrain.systems.redis.sentinel.instances import Instances
+from splitbrain.systems.redis.sentinel.monitors import MasterView
+from splitbrain.systems.redis.settings import is_placeholder, is_unresolved, words
 
 
 def quorums(views: Sequence[MasterView], given: Values) -> dict[str, Value]:

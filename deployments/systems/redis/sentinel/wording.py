@@ -7,13 +7,13 @@ from attrs import evolve
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import ContradictionError, Place, UnknownValueError
 from splitbrain.configuration.settings import Setting
-from splitbrain.models.systems.redis import access
-from splitbrain.models.systems.redis.roles import (
+from splitbrain.systems.redis import access
+from splitbrain.systems.redis.roles import (
     at_address,
     master_of,
 )
-from splitbrain.models.systems.redis.sentinel.facts import SentinelFacts
-from splitbrain.models.systems.redis.sentinel.monitors import MasterView
+from splitbrain.systems.redis.sentinel.facts import SentinelFacts
+from splitbrain.systems.redis.sentinel.monitors import MasterView
 
 
 def any_sentinels(numbers: Iterable[int]) -> Choice:
