@@ -12,13 +12,10 @@ from benchmarks.machine import facts
 from benchmarks.measuring import measure
 from benchmarks.sizes import BRIEF, LARGE, QUICK, SYMMETRIC_ONLY, Size
 from benchmarks.tools import BRIEF_TOOLS, ROOT, TABLE_SYMMETRY, tools
-from benchmarks.workers import long_searches
 
 #: Columns where there is no terminal.
 WIDTH = 150
 PAGE = ROOT / "docs/development/benchmarks.md"
-#: The name for --only that is not a size.
-WORKERS = "workers"
 
 
 @click.command()
@@ -32,7 +29,7 @@ WORKERS = "workers"
     "--only",
     metavar="NAME",
     multiple=True,
-    help="Only these sizes, such as raft-5-2; also `workers`.",
+    help="Only these sizes, such as raft-5-2.",
 )
 @click.option("--repeat", type=click.IntRange(1), default=1, show_default=True, metavar="N")
 @click.option(
@@ -82,8 +79,6 @@ def main(
     summary = report.summary(groups)
     grids = [report.comparison(rows) for rows in groups]
     found = [floor for rows in groups for floor in floors(rows)]
-    if WORKERS in only or not (only or quick or brief):
-        grids.append(long_searches(repeat))
     grids.append(report.scaling(groups))
     targets = report.demands([floor for floor in found if floor.reached or not brief])
     for grid in (summary, *grids, targets):
@@ -102,9 +97,9 @@ def _sizes(quick: bool, only: tuple[str, ...]) -> list[Size]:
     if not only:
         return list(QUICK if quick else LARGE)
     for name in only:
-        if name not in (*sizes, WORKERS):
-            raise click.BadParameter(f"no size {name!r}: there are {', '.join((*sizes, WORKERS))}")
-    return [sizes[name] for name in only if name in sizes]
+        if name not in sizes:
+            raise click.BadParameter(f"no size {name!r}: there are {', '.join(sizes)}")
+    return [sizes[name] for name in only]
 
 
 if __name__ == "__main__":

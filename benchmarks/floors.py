@@ -23,8 +23,6 @@ SYMMETRIC = "raft-5-2"
 BESIDE_SPIN = {"raft-5-2": 5.0, "raft-3-4": 2.0, "raft-3-5": 3.0, "two-phase-8": 3.0}
 #: The sizes on which Stateright must take more CPU time than one worker.
 BESIDE_STATERIGHT = "raft-5-2", "two-phase-8", "raft-3-4"
-#: The least CPU time of SPIN / ours with --reduce.
-REDUCED_BESIDE_SPIN = 5.0
 
 
 @frozen

@@ -1,4 +1,4 @@
-"""`python -m benchmarks.reduced`: large scopes, the gain of --reduce, liveness, and a first start."""
+"""`python -m benchmarks.reduced`: the shipped models with five nodes, and a first start."""
 
 import os
 import shutil
@@ -11,18 +11,14 @@ from tempfile import TemporaryDirectory
 import click
 
 import splitbrain
-from benchmarks.floors import REDUCED_BESIDE_SPIN
-from benchmarks.measuring import ratio
 from benchmarks.report import MB
 from benchmarks.running import Ran, run
-from benchmarks.sizes import MODELS, raft, two_phase
-from benchmarks.tools import COMMAND, ROOT, SPIN_DEPTH
+from benchmarks.tools import COMMAND, ROOT
 
 Lines = Iterator[tuple[str, ...]]
 
 
-OPTIONS = "--workers=1", "--json"
-#: The runs behind each ratio.
+#: The runs behind each median.
 ROUNDS = 3
 SYSTEMS = (
     "bully --nodes 5",
@@ -46,38 +42,6 @@ SYSTEMS = (
 )
 
 
-def _check(*arguments: str) -> Ran:
-    ran = run([sys.executable, "-c", COMMAND, "check", *arguments, *OPTIONS], ROOT)
-    if ran.code not in (0, 20):
-        raise click.ClickException(f"{' '.join(arguments)}: exit {ran.code}: {ran.err}")
-    return ran
-
-
-def spin() -> Lines:
-    """SPIN has no symmetry reduction, and its partial-order reduction finds nothing in these models."""
-    yield (
-        "workload",
-        "splitbrain, CPU s",
-        "SPIN, CPU s",
-        "SPIN / splitbrain",
-        f"at least {REDUCED_BESIDE_SPIN:g}",
-    )
-    for size in raft(5, 2), raft(4, 3), raft(3, 5), two_phase(9):
-        ours = []
-        theirs = []
-        with TemporaryDirectory() as place:
-            verifier = SPIN_DEPTH.prepare(size, Path(place))
-            for _ in range(ROUNDS):
-                ours.append(_check(size.model, *size.options, "--reduce").cpu)
-                ran = run(verifier, Path(place))
-                if (found := SPIN_DEPTH.read(ran).distinct) != size.distinct:
-                    raise click.ClickException(f"{size.name}: SPIN finds {found} states")
-                theirs.append(ran.cpu)
-        gain = ratio(theirs, ours)
-        outcome = "met" if gain and gain.median >= REDUCED_BESIDE_SPIN else "NOT MET"
-        yield size.title, f"{median(ours):.1f}", f"{median(theirs):.1f}", str(gain), outcome
-
-
 def automatic() -> Lines:
     """Each system with five nodes as typed, or in a smaller scope if that does not finish."""
     yield "`splitbrain check ...`", "seconds", "CPU s", "peak MB"
@@ -92,21 +56,6 @@ def _text_check(*arguments: str) -> Ran:
     if ran.code:
         raise click.ClickException(f"{' '.join(arguments)}: exit {ran.code}: {ran.err}")
     return ran
-
-
-def liveness() -> Lines:
-    """Two-phase commit with 8 resource managers, in which over 99 % of the states lack the goal."""
-    size = two_phase(8)
-    plain = []
-    fair = []
-    for _ in range(ROUNDS):
-        plain.append(_check(size.model, *size.options, "--no-reduce"))
-        fair.append(
-            _check(f"{MODELS / 'fair_two_phase.py'}:FairTwoPhase", "--nodes=8", "--no-reduce")
-        )
-    yield "CPU time / plain", "further bytes per state"
-    cost = ratio([ran.cpu for ran in fair], [ran.cpu for ran in plain])
-    yield str(cost), f"{(fair[-1].peak - plain[-1].peak) / size.distinct:.0f}"
 
 
 def first() -> Lines:
@@ -133,9 +82,7 @@ def _new_installation() -> Iterator[tuple[str, Ran]]:
             yield name, ran
 
 
-PARTS: dict[str, Callable[[], Lines]] = {
-    part.__name__: part for part in (automatic, spin, liveness, first)
-}
+PARTS: dict[str, Callable[[], Lines]] = {part.__name__: part for part in (automatic, first)}
 
 
 @click.command()

@@ -253,7 +253,7 @@ def check(
         resume: A directory with a checkpoint from which to continue.
         reduce: The reductions, which skip equivalent states. `"auto"` starts without them, and
             begins again with them once the search proves large. That is the default of a
-            breadth-first search without `spill`, `cluster`, `checkpoint` or `resume`. Other
+            breadth-first search. Other
             searches refuse `"auto"`, and have no reductions by default. `True` applies every sound
             reduction from the start. `False` applies none, for plain state counts. You can also
             list some of `"symmetry"`, `"dead-messages"`, `"deferred-replies"`, `"echoes"` and

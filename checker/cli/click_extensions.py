@@ -48,7 +48,9 @@ class Command(click.Command):
             self._format_all_options(ctx, formatter)
 
     def _format_common_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        options = {p.opts[0]: p for p in self.params if isinstance(p, click.Option)}
+        options = {
+            p.opts[0]: p for p in self.params if isinstance(p, click.Option) and not p.hidden
+        }
         records = [options[flag].get_help_record(ctx) for flag in self.common]
         with formatter.section("Common options"):
             # A long list of choices would otherwise narrow every description.

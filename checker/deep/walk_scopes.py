@@ -2,7 +2,7 @@
 
 Each scope has a budget for every claimed fault. The scopes differ in what a walk cannot vary: the
 nodes, the bounds, and the kinds of storage, network and timing. The weights follow the catalogue, where
-most bugs need the usual bounds or one more round. They were tried on `benchmarks.deep_recall tuning`.
+most bugs need the usual bounds or one more round. They were tried on its faulty variants.
 """
 
 from collections import defaultdict

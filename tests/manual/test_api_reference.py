@@ -1,7 +1,6 @@
 """The API reference is current and complete, and its examples run."""
 
 import inspect
-import re
 import runpy
 import sys
 from importlib import import_module
@@ -10,18 +9,11 @@ from types import SimpleNamespace
 
 import pytest
 
+from tests.support.api_examples import PAGE, examples
 from tests.support.places import ROOT
 
-PAGE = (ROOT / "docs/authors/api-reference.md").read_text(encoding="utf-8")
 #: The methods in these packages have a typed signature and a sentence, but no list of parameters.
 BRIEF_PACKAGES = ("splitbrain.models.", "splitbrain.reproduce.")
-
-
-def examples():
-    for entry in PAGE.split("\n### ")[1:]:
-        title = entry.partition("\n")[0]
-        for code in re.findall(r"(?s)\*\*Example\*\*\n\n```python\n(.*?)```", entry):
-            yield pytest.param(code, id=title)
 
 
 @pytest.fixture(scope="module")
@@ -75,11 +67,11 @@ def test_each_main_entry_has_an_example():
         "Contenders",
         "prove",
     }
-    assert main <= {example.id for example in examples()}
+    assert main <= {name for name, _ in examples()}
 
 
 @pytest.mark.release
-@pytest.mark.parametrize("code", list(examples()))
+@pytest.mark.parametrize("code", [pytest.param(code, id=name) for name, code in examples()])
 def test_example(code, tmp_path, monkeypatch):
     # A real module, because the checker reads the source of a model.
     name = tmp_path.name

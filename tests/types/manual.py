@@ -12,6 +12,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from splitbrain.cli.commands.starters import LOCKS, MODEL_STARTER
+from tests.support.api_examples import examples
 from tests.support.places import ROOT
 
 #: Most programs have no annotations. mypy still checks their bodies, and every call to splitbrain.
@@ -39,7 +40,6 @@ READERS_MODULES = {
 #: The starts of the blocks that are not statements of a program.
 FRAGMENTS = ("--8<--", "@tolerates(", "RELEASE =")
 BLOCK = re.compile(r"(?ms)^```python\n(.*?)^```$")
-EXAMPLE = re.compile(r"(?ms)^\*\*Example\*\*\n\n```python\n(.*?)^```$")
 
 
 def redefines(code: str, program: str) -> bool:
@@ -51,13 +51,12 @@ def redefines(code: str, program: str) -> bool:
 def programs_of(page: Path) -> list[str]:
     """A block continues the program of the blocks above it, unless it redefines a name."""
     text = page.read_text("utf-8")
-    is_reference = page.name == "api-reference.md"
     programs: list[str] = []
-    for block in (EXAMPLE if is_reference else BLOCK).finditer(text):
+    for block in BLOCK.finditer(text):
         code = block[1]
         if code.startswith(FRAGMENTS):
             continue
-        if is_reference or not programs or redefines(code, programs[-1]):
+        if not programs or redefines(code, programs[-1]):
             programs.append("")
         first_line = text.count("\n", 0, block.start(1))
         programs[-1] += "\n" * (first_line - programs[-1].count("\n")) + code
@@ -66,11 +65,14 @@ def programs_of(page: Path) -> list[str]:
 
 def sources() -> Iterator[tuple[Path, str]]:
     for pattern in PAGES:
-        for page in ROOT.glob(pattern):
+        # The blocks of the API reference are signatures.
+        for page in {*ROOT.glob(pattern)} - {ROOT / "docs/authors/api-reference.md"}:
             for number, program in enumerate(programs_of(page), 1):
                 for name, module in READERS_MODULES.items():
                     program = program.replace(f"from {name} import", f"from manual.{module} import")
                 yield Path("pages", f"{page.stem.replace('-', '_')}_{number}.py"), program
+    for number, (name, code) in enumerate(examples(), 1):
+        yield Path("docstrings", f"{name}_{number}.py"), code
     for path in ROOT.glob("examples/**/*.py"):
         yield path.relative_to(ROOT), path.read_text("utf-8")
     for kind, starter in {"model": MODEL_STARTER, **LOCKS}.items():

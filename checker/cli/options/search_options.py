@@ -110,8 +110,8 @@ _OPTIONS = [
     click.option(
         "--reduce/--no-reduce",
         default=None,
-        help="Apply every sound reduction from the start, or never: symmetry, dead messages,"
-        " deferred replies, echoes and an attempt on a set network.",
+        help="Skip equivalent states from the start, or never. By default, a breadth-first"
+        " search begins to skip them once it proves large.",
     ),
     click.option(
         "--auto-reduce",

@@ -1,6 +1,6 @@
 """Restarts short walks from rare states, until they show nothing new.
 
-Unless a constant has another reason, it was chosen by trial: on `benchmarks.deep_recall tuning`, and on
+Unless a constant has another reason, it was chosen by trial: on the catalogue's variants, and on
 five small protocols that accept a stale message after 16 to 18 steps. The measure was the number of
 findings in a fixed number of steps. It is noisy, and only some of the values were varied.
 """
