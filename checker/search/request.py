@@ -21,7 +21,7 @@ Until = Literal["violated", "decided", "explored"]
 #: too large. only: a hunt takes nothing else, and such a search pauses where they would begin.
 Episodes = Literal["also", "never", "only"]
 
-#: The reductions of `--reduce`: see docs/authors/reductions.md.
+#: The reductions of `--reduce`: see docs/development/reductions.md.
 REDUCTIONS = SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES, ECHOES, SET_NETWORK = (
     "symmetry", "dead-messages", "deferred-replies", "echoes", "set-network",
 )  # fmt: skip
