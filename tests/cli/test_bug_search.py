@@ -1,6 +1,5 @@
 """`splitbrain bugs` with a system, a release and words."""
 
-import re
 import sys
 from functools import cache
 
@@ -61,12 +60,6 @@ def test_all_words_must_match_and_each_bug_takes_one_line(command):
 
 def test_a_release_needs_its_system(command):
     assert command("bugs", "3.5.2") == 2 and "its system" in command.err
-
-
-def test_the_rows_on_the_page_for_outages_exist(command):
-    page = (ROOT / "docs/operators/broken-cluster.md").read_text(encoding="utf-8")
-    cited = {*re.findall(r"`([a-z\d-]+/[a-z\d-]+)`", page)}
-    assert len(cited) > 25 and cited <= names(command)
 
 
 @pytest.mark.release

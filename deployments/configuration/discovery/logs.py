@@ -20,7 +20,7 @@ def as_log(source: Source, systems: Sequence[SystemSpec]) -> Diagnostic | None:
     if not (source.basename.endswith(".log") or 0 < len(lines) <= 2 * entries):
         return None
     commands = _commands(source, systems)
-    fix = f"See {BROKEN_CLUSTER} for common messages and the commands to run.{commands}"
+    fix = f"See {BROKEN_CLUSTER} for the commands to run, and how to look up a message.{commands}"
     return unknown(source.place(), Cause.LOG, fix)
 
 
