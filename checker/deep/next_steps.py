@@ -12,7 +12,7 @@ _CLAIM_SECTION = (
     "The model claims to survive the faults and sizes of this failure. If the algorithm assumes less,"
     ' such as crash-stop, read "What a model tolerates" in docs/authors/deep-check.md.'
 )
-_VOTERS_SECTION = 'To name the roles that vote, read "Voters" in docs/reference/deep-check.md.'
+_VOTERS_SECTION = 'To name the roles that vote, read "Voters" in docs/authors/deep-check.md.'
 
 
 def next_steps(table: Table) -> list[str]:

@@ -88,7 +88,7 @@ def test_the_json_and_the_test_of_a_deep_check_name_the_outage(tmp_path, command
 def test_a_doubt_about_the_voters_names_no_voters(tmp_path, command):
     model = write_pings(tmp_path, WITNESS, kind="shipped(at_rest)")
     assert command("check", model, *FEW_ROWS, "--partitions", 0, "--restarts", 0) == 20
-    assert '"Voters" in docs/reference/deep-check.md' in command.out
+    assert '"Voters" in docs/authors/deep-check.md' in command.out
     assert not WEAKENING.search(command.out)
 
 
