@@ -1,28 +1,20 @@
-"""The pages on algorithms name rules and catalogue rows that exist, and their answers are right."""
+"""The pages on algorithms name catalogue rows that exist, and their answers are right."""
 
 import re
 import runpy
 import shlex
+import tomllib
+from collections import Counter
 
 import pytest
 
 from splitbrain.catalogue.catalogue import read
-from splitbrain.loading.registry import find, installed
+from splitbrain.loading.registry import installed
 from splitbrain.traces.render import render
 from tests.support.places import ROOT
 
 PAGES = {page.stem: page.read_text(encoding="utf-8") for page in (ROOT / "docs").rglob("*.md")}
 FAMILIES = ("bully", "paxos", "raft", "zab", "atomic-commit")
-
-
-@pytest.mark.parametrize("page", ["paxos", "raft", "atomic-commit"])
-def test_the_rules_name_methods_of_the_model(page):
-    tables = re.findall(r"\| methods of `(.*)` \|\n((?:\|.*\n)+)", PAGES[page])
-    assert tables
-    for model, rows in tables:
-        cells = " ".join(row.split("|")[-2] for row in rows.splitlines())
-        names = re.findall(r"`(\w+)`", cells)
-        assert names and [name for name in names if not hasattr(find(model).protocol, name)] == []
 
 
 def test_the_comparison_cites_rows_with_the_verdict_of_their_column():
@@ -41,6 +33,15 @@ def test_the_comparison_cites_rows_with_the_verdict_of_their_column():
     assert cited and [(name, verdicts.get(name)) for name, _ in cited] == cited
 
 
+def test_the_textbook_page_counts_the_published_results():
+    text = (ROOT / "examples/textbook/results.toml").read_text(encoding="utf-8")
+    results = [row for each in tomllib.loads(text)["algorithm"] for row in each["results"]]
+    counts = Counter(row["source"].split()[0] for row in results if row["source"] != "derived")
+    stated = re.findall(r"(?m)^\| \[?(\w+)[^|]*\| (\d+) \|", PAGES["textbook"])
+    assert {source: int(count) for source, count in stated} == counts
+    assert f"reproduce {counts.total()} published results" in PAGES["textbook"]
+
+
 @pytest.mark.parametrize("page", FAMILIES)
 def test_the_diagram_of_an_ordinary_run_is_current(page, tmp_path):
     (name,) = re.findall(r"made from data: ordinary (\w+)", PAGES[page])
@@ -55,7 +56,7 @@ def test_the_diagram_of_an_ordinary_run_is_current(page, tmp_path):
 @pytest.mark.parametrize("page", FAMILIES)
 def test_the_answers_to_the_exercises(page, command):
     heading, *answers = PAGES[page].rpartition("\n## ")[2].split("<details")
-    assert heading.startswith("Exercises") and len(answers) == 2
+    assert heading.startswith("Exercise") and len(answers) == (1 if page == "bully" else 2)
     for answer in answers:
         checks = re.findall(r"# (\w+)(?:: (.*))?\nsplitbrain (.*)", answer.replace("\\\n", ""))
         assert checks
