@@ -1,4 +1,4 @@
-# The documentation site: `nox -s docs`, or `zensical serve` for a preview.
+# The documentation site: `nox -s docs`, or `python docs/make_site.py && zensical serve` for a preview.
 site_name: splitbrain
 site_description: A model checker for leader election and consensus
 docs_dir: docs
@@ -36,16 +36,9 @@ nav:
       - Comparison: algorithms/comparison.md
       - Gallery of counterexamples: gallery.md
   - For operators:
-      - How audit works: operators/audit.md
       - The failure table: operators/failure-table.md
       - Apply a fix: operators/applying-fixes.md
       - My cluster is broken: operators/broken-cluster.md
-      - Guesses and "no verdict": operators/guesses.md
-      - Findings without a search: operators/pitfalls.md
-      - Compose and Kubernetes: operators/deployment-formats.md
-      - Scripts and units: operators/scripts.md
-      - Ansible: operators/ansible.md
-      - Vagrant and Terraform: operators/vagrant-terraform.md
       - Reproducing on real servers: operators/reproduce.md
   - Systems:
       - Consul: systems/consul.md
@@ -66,41 +59,29 @@ nav:
       - Model reference: authors/model-reference.md
       - Properties: authors/properties.md
       - Liveness: authors/liveness.md
-      - Refinement: authors/refinement.md
-      - Five nodes and more: authors/reductions.md
+      - Deep checks: authors/deep-check.md
+      - If a search does not end: authors/searching.md
       - Proofs: authors/proofs.md
-      - Find what breaks a model: authors/deep-check.md
-      - Searching: authors/searching.md
       - Coming from TLA+: authors/tla.md
       - Coming from a textbook: authors/textbook.md
       - Step through a model: authors/stepping.md
       - Test a model: authors/python.md
       - API reference: authors/api-reference.md
   - For library authors:
-      - Python adapters: authors/implementations.md
-      - Recovery and clients: authors/recovery-and-clients.md
-      - Hunts in CI: authors/hunts-in-ci.md
-      - Threaded Go code: authors/threads.md
-      - Async Rust: authors/tokio.md
+      - Adapters: authors/implementations.md
       - Drivers for other languages: authors/drivers.md
       - Checked libraries: authors/libraries.md
-      - Validate a log: authors/validate.md
   - Reference:
-      - Counterexamples: reference/counterexample.md
-      - Properties: reference/properties.md
-      - Deep checks: reference/deep-check.md
-      - Proofs: reference/proofs.md
-      - Locks: reference/locks.md
-      - Searches larger than memory: reference/large-searches.md
-      - Catalogue: reference/catalogue.md
       - The command line: reference/command-line.md
-      - Combinations of options: reference/combinations.md
       - Command reference: reference/cli-reference.md
+      - Counterexamples: reference/counterexample.md
+      - Catalogue: reference/catalogue.md
       - splitbrain.toml: reference/settings-file.md
       - What audit reads: reference/audit-input.md
       - Rule ids: reference/rules.md
       - Platforms: reference/platforms.md
       - Compatibility: reference/compatibility.md
+      - Upgrading: upgrading.md
       - For coding agents: skills/splitbrain/SKILL.md
   - Development:
       - Architecture: development/how-it-works.md
@@ -114,22 +95,42 @@ plugins:
   # The addresses of pages that were merged into others.
   - redirects:
       redirect_maps:
-        authors/clients.md: authors/recovery-and-clients.md
+        authors/clients.md: authors/implementations.md
         authors/healing.md: authors/model-reference.md
-        authors/large-searches.md: reference/large-searches.md
+        authors/hunts-in-ci.md: authors/test-my-library.md
+        authors/large-searches.md: authors/searching.md
         authors/profiling.md: authors/searching.md
         authors/raft-rs.md: authors/libraries.md
-        authors/recovery.md: authors/recovery-and-clients.md
+        authors/recovery.md: authors/implementations.md
+        authors/recovery-and-clients.md: authors/implementations.md
+        authors/reductions.md: authors/searching.md
+        authors/refinement.md: authors/properties.md
         authors/starters.md: authors/test-my-library.md
         authors/subclass.md: authors/model-reference.md
         authors/testing.md: authors/python.md
+        authors/threads.md: authors/drivers.md
+        authors/tokio.md: authors/drivers.md
+        authors/validate.md: authors/implementations.md
         development/hunt-benchmark.md: development/benchmarks.md
         development/measurements.md: development/benchmarks.md
+        operators/ansible.md: reference/audit-input.md
+        operators/audit.md: operators/check-my-cluster.md
+        operators/deployment-formats.md: reference/audit-input.md
+        operators/guesses.md: operators/failure-table.md
+        operators/pitfalls.md: operators/failure-table.md
         operators/running-clusters.md: operators/broken-cluster.md
+        operators/scripts.md: reference/audit-input.md
         operators/settings.md: reference/settings-file.md
+        operators/vagrant-terraform.md: reference/audit-input.md
         reference/algorithms.md: reference/catalogue.md
         reference/claims.md: gallery.md
-        reference/guess-ids.md: operators/guesses.md
+        reference/combinations.md: reference/cli-reference.md
+        reference/deep-check.md: authors/deep-check.md
+        reference/guess-ids.md: operators/failure-table.md
+        reference/large-searches.md: authors/searching.md
+        reference/locks.md: authors/check-my-lock.md
+        reference/proofs.md: authors/proofs.md
+        reference/properties.md: authors/properties.md
         reference/simulation.md: authors/stepping.md
 markdown_extensions:
   - admonition

@@ -42,5 +42,5 @@ def tests(session: nox.Session) -> None:
 def docs(session: nox.Session) -> None:
     """Build the documentation; a link that leads nowhere is an error."""
     session.install(".[docs]")
-    session.run("python", "docs/make_pages.py")
+    session.run("python", "docs/make_site.py")
     session.run("zensical", "build", "--strict")

@@ -1,4 +1,4 @@
-"""Rewrites the interactive pages and thumbnails of gallery.md: `python docs/make_gallery.py`."""
+"""Writes the interactive pages and thumbnails of gallery.md, for `make_site.py`."""
 
 import re
 import sys
@@ -59,7 +59,3 @@ def write_gallery(folder: Path) -> None:
         if f"(traces/{model}/{name}.html)" in page:
             render(trace, folder / model / f"{name}.html")
         (folder / model / f"{name}.svg").write_bytes(thumbnail(trace).encode())
-
-
-if __name__ == "__main__":
-    write_gallery(PAGES / "traces")

@@ -16,6 +16,7 @@ from splitbrain.cli.failure import KINDS
 from splitbrain.cli.main import READER_GONE
 from splitbrain.loading.registry import installed
 from tests.support.cli_samples import Command
+from tests.support.pages import MANUAL, is_built
 from tests.support.places import ROOT
 from tests.support.readme import README, first_check, programs
 from tests.support.systems import SYSTEMS
@@ -23,7 +24,7 @@ from tests.tiers.follow_readme import script
 from tests.tiers.markers import marked
 
 INDEX = (ROOT / "docs/contents.md").read_text(encoding="utf-8")
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+PAGES = [ROOT / "README.md", *MANUAL]
 #: A comment that begins with a verdict, and the command under it.
 EXAMPLE = re.compile(r"(?m)^# (holds|violated|undetermined): .*\n(splitbrain check (?:.*\\\n)*.*)")
 EXAMPLES = [found for page in PAGES for found in EXAMPLE.findall(page.read_text(encoding="utf-8"))]
@@ -153,9 +154,14 @@ def test_every_exit_code_is_in_the_table() -> None:
 
 @pytest.mark.ci
 def test_links_lead_to_files() -> None:
-    for page in (*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")):
+    for page in (*ROOT.glob("*.md"), *MANUAL):
         for link in re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8")):
-            assert "://" in link or (page.parent / link).exists(), f"{page.name}: {link}"
+            target = page.parent / link
+            # The build of the site tests the links to the gallery's pictures.
+            is_picture = page.name == "gallery.md" and is_built(target)
+            assert "://" in link or is_picture or (target.exists() and not is_built(target)), (
+                f"{page.name}: {link}"
+            )
 
 
 def test_ci_runs_the_test_command_of_the_readme() -> None:
@@ -198,4 +204,4 @@ def test_the_index_and_the_navigation_list_every_page():
     pages = {page.relative_to(ROOT / "docs").as_posix() for page in PAGES[1:]}
     navigation = (ROOT / "mkdocs.yml").read_text(encoding="utf-8")
     assert pages - set(navigation.split()) == set()
-    assert pages - set(re.findall(r"\]\(([^)#]+)", INDEX)) == {"index.md", "contents.md"}
+    assert pages - set(re.findall(r"\]\(([^)#]+)", INDEX)) == {"contents.md"}

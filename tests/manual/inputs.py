@@ -53,12 +53,11 @@ _CHART = {
 }
 FILES = {
     "README": programs(),
-    "index": programs(),
     "consul": {
         "etc/consul.d/consul.hcl": 'server = true\nbootstrap_expect = 3\ndata_dir = "/opt/consul"\n'
         'retry_join = ["c1", "c2", "c3"]\n'
     },
-    "deployment-formats": {"rendered/all.yaml": _MANIFEST, **_CHART},
+    "audit-input": {"rendered/all.yaml": _MANIFEST, **_CHART},
     "etcd": {"etc/etcd/etcd.conf.yml": _ETCD},
     "kafka": {"server.properties": _KAFKA, "producer.properties": "acks=all\n"},
     "kraft": {"server.properties": _KAFKA},

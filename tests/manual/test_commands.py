@@ -11,6 +11,7 @@ import pytest
 
 from splitbrain.cli.main import cli
 from tests.manual.inputs import DEPLOYMENTS, FILES, PROGRAMS, STDIN
+from tests.support.pages import MANUAL
 from tests.support.places import ROOT
 from tests.support.systems import write
 from tests.tiers.markers import marked
@@ -39,7 +40,7 @@ def commands(page):
         yield [word.lstrip("/") for word in words], codes
 
 
-PAGES = [p for p in sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]) if any(commands(p))]
+PAGES = [p for p in sorted([*ROOT.glob("*.md"), *MANUAL]) if any(commands(p))]
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
@@ -70,9 +71,7 @@ def folder(page, tmp_path, monkeypatch):
 
 
 @pytest.mark.release
-@pytest.mark.parametrize(
-    "page", marked(PAGES, soak=["README.md", "index.md"]), ids=lambda page: page.stem
-)
+@pytest.mark.parametrize("page", marked(PAGES, soak=["README.md"]), ids=lambda page: page.stem)
 def test_commands_run_in_order(page, folder, command, monkeypatch):
     for words, codes in commands(page):
         if PARSED_ONLY & {word.partition("=")[0] for word in words}:

@@ -5,13 +5,13 @@ import runpy
 import shutil
 from pathlib import Path
 
+import pytest
 import yaml
 
 from splitbrain.failures.systems import installed_systems
 from tests.support.cli_samples import Command
+from tests.support.pages import BUILT, DOCS
 from tests.support.places import ROOT
-
-DOCS = ROOT / "docs"
 
 
 def redirects() -> dict[str, str]:
@@ -25,7 +25,20 @@ def test_each_redirect_leads_from_a_removed_page_to_an_existing_one() -> None:
     moved = redirects()
     assert moved
     assert [source for source in moved if (DOCS / source).exists()] == []
-    assert [target for target in moved.values() if not (DOCS / target).is_file()] == []
+    assert [
+        target for target in moved.values() if not (target in BUILT or (DOCS / target).is_file())
+    ] == []
+
+
+@pytest.mark.ci
+def test_the_site_gets_the_pages_that_git_ignores(monkeypatch):
+    monkeypatch.syspath_prepend(DOCS)
+    pages = runpy.run_path(str(DOCS / "make_site.py"))["pages"]()
+    ignored = re.findall(r"(?m)^/docs/(.*?)/?$", (ROOT / ".gitignore").read_text(encoding="utf-8"))
+    assert [*pages, "traces"] == ignored == [*BUILT]
+    assert "`raft/vote-without-log`" in pages["reference/catalogue.md"]
+    assert "`--max-memory" in pages["reference/cli-reference.md"]
+    assert "(authors/deep-check.md)" in pages["index.md"]
 
 
 def test_each_fix_belongs_to_a_rule() -> None:
@@ -41,7 +54,6 @@ def test_the_overview_has_a_thumbnail_for_each_entry_of_the_gallery() -> None:
     assert len(entries) == overview.count("![]")
     for heading, thumbnail in entries:
         assert f"[![]({thumbnail}) {heading}]" in overview
-        assert (DOCS / thumbnail).is_file(), "run python docs/make_gallery.py"
     assert "(#acksall-means-that-a-record-is-replicated)" in overview
 
 

@@ -76,14 +76,6 @@ def gallery(tmp_path_factory):
     return {file.parent.name: file for file in site.rglob("*.html")}
 
 
-def test_the_stored_gallery_is_current(gallery):
-    folder = gallery["raft"].parent.parent
-    for file in folder.glob("*/*"):
-        stored = ROOT / "docs/traces" / file.relative_to(folder)
-        is_current = file.read_bytes() == stored.read_bytes()
-        assert is_current, f"{file.name}: run python docs/make_gallery.py"
-
-
 def test_a_thumbnail_begins_and_ends_with_the_names_of_the_lanes():
     thumbnail = runpy.run_path(str(ROOT / "docs/make_gallery.py"))["thumbnail"]
     svg = ElementTree.fromstring(thumbnail(split_brain()))
