@@ -60,11 +60,10 @@ def _text_check(*arguments: str) -> Ran:
 
 def first() -> Lines:
     """The README's check without compiled kernels, then with all of them: medians of `ROUNDS`."""
-    yield "run", "seconds", "CPU s"
+    yield "run", "seconds"
     rounds = [dict(_new_installation()) for _ in range(ROUNDS)]
     for name in rounds[0]:
-        seconds, cpu = zip(*((each[name].seconds, each[name].cpu) for each in rounds), strict=True)
-        yield name, f"{median(seconds):.1f}", f"{median(cpu):.1f}"
+        yield name, f"{median(each[name].seconds for each in rounds):.1f}"
 
 
 def _new_installation() -> Iterator[tuple[str, Ran]]:

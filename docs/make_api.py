@@ -40,6 +40,8 @@ OMITTED = {
     },
     "Contenders": {
         "continues",
+        "doubt",
+        "skipped_polls",
         "fault_budgets",
         "program",
         "calibration",
@@ -76,6 +78,8 @@ OMITTED = {
 }
 #: The classes whose parameters the page describes, because they define the fault model.
 DETAILED = {"Environment", "Budget"}
+#: The classes of plug-ins, whose authors read the source. The page only names their members.
+BRIEF = {"SystemSpec", "Driver"}
 SIGNATURE_COLUMNS = 100
 
 
@@ -167,6 +171,10 @@ def paragraphs(path: str, title: str) -> Iterator[str]:
     yield summary(entry)
     if attributes := found.get("attributes"):
         yield f"Attributes: {', '.join(f'`{each.name}`' for each in attributes)}."
+    if entry.name in BRIEF:
+        names = ", ".join(f"`{name}`" for name in members(entry))
+        yield f"Its source describes these members: {names}."
+        return
     items = []
     if entry.name in DETAILED:
         for each in found["parameters"]:
