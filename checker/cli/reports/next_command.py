@@ -96,7 +96,12 @@ def _smaller_scopes(plan: Plan, options: Mapping[str, Any]) -> Iterator[_Smaller
 
 
 def _with_smaller_bounds(plan: Plan, options: Mapping[str, Any]) -> Iterator[_SmallerScope]:
-    for parameter in bounding_parameters(plan):
+    """The bounds that the command sets come first, because the others suit the model."""
+
+    def is_default(parameter: Any) -> bool:
+        return len(_settings_without(options, parameter.name)) == len(options["settings"])
+
+    for parameter in sorted(bounding_parameters(plan), key=is_default):
         value = getattr(plan.protocol, parameter.name)
         # Zero often means "no bound".
         if type(value) is int and value > 1:
