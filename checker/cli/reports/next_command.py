@@ -23,6 +23,7 @@ from splitbrain.cli.reports.next_step import (
 )
 from splitbrain.loading.scope import has_fixed_processes, without_effect
 from splitbrain.semantics.shares import is_unlimited
+from splitbrain.spec.parameters import Parameter
 from splitbrain.spec.protocol import handlers
 from splitbrain.traces.wording.scope import amount, beyond_budget
 
@@ -98,7 +99,7 @@ def _smaller_scopes(plan: Plan, options: Mapping[str, Any]) -> Iterator[_Smaller
 def _with_smaller_bounds(plan: Plan, options: Mapping[str, Any]) -> Iterator[_SmallerScope]:
     """The bounds that the command sets come first, because the others suit the model."""
 
-    def is_default(parameter: Any) -> bool:
+    def is_default(parameter: Parameter) -> bool:
         return len(_settings_without(options, parameter.name)) == len(options["settings"])
 
     for parameter in sorted(bounding_parameters(plan), key=is_default):
