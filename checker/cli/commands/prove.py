@@ -105,9 +105,9 @@ def prove_command(
     as_json: bool,
     **options: Any,
 ) -> int:
-    """Prove an invariant for any number of nodes, by induction (experimental).
+    """Prove an invariant with a solver (experimental).
 
-    The command uses Z3, and needs the extra `proofs`.
+    The proof is by induction, for any number of nodes. It uses Z3, and needs the extra `proofs`.
     """
     if out is not None:
         if Path(out).suffix != ".proof":
