@@ -26,6 +26,17 @@ jobs:
       - run: . .ci/tools && sudo apt-get update && sudo apt-get install --yes "${tested_programs[@]}"
       - run: .ci/run
 
+  # .ci/run has no time left for a second Python.
+  newest-python:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
+      - run: python -m pip install ".[test]" && python -m pytest -n auto
+
   smoke:
     strategy:
       fail-fast: false
