@@ -69,7 +69,7 @@ def _budget_options[F: Callable[..., Any]](function: F) -> F:
     "--nodes",
     type=click.IntRange(1),
     metavar="N",
-    help="Number of nodes of the ordinary check, which is all that an @at_rest property gets.",
+    help="Number of nodes, for an @at_rest property.",
 )
 @click.option(
     "--set", "settings", multiple=True, metavar="NAME=VALUE", help="Set a parameter (repeatable)."
