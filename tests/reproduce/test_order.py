@@ -82,12 +82,19 @@ def elasticsearch(program, steps, words, emit):
         until(f"{node} has a cluster", partial(driver.cluster_uuid, node), 180)
         driver.hosts.block([])
 
-    # Each pair of nodes has the only copies of one shard.
-    assert driver.call("n1", "PUT", "orders", {"settings": {"number_of_shards": 3}})
-    until("every shard has its replica", partial(is_met, "n1", "_cluster/health", "is green"), 60)
-    for _ in range(20):
+    def has_index():
+        # Each pair of nodes has the only copies of one shard.
+        driver.call("n1", "PUT", "orders", {"settings": {"number_of_shards": 3}})
+        return driver.call("n1", "GET", "orders")
+
+    def has_documents():
         store("n1")
-    assert len(written) == 20
+        return len(written) == 20
+
+    # The first requests to a busy server can time out.
+    until("the index exists", has_index, 180)
+    until("every shard has its replica", partial(is_met, "n1", "_cluster/health", "is green"), 180)
+    until("20 writes are acknowledged", has_documents, 180)
     for rules in steps:
         if BOOTSTRAP in rules:
             settings = {k: v for k, v in settings.items() if k != "cluster.initial_master_nodes"}
