@@ -49,6 +49,7 @@ TIME_LIMITS = (
     "checks.cheap_walks._SECONDS",
     "checks.hunt_runner.team.SILENT_SECONDS",
     "checks.hunt_runner.side_workers.SILENT_SECONDS",
+    "checks.scope_trials.MAX_SECONDS",
     "cli.commands.deployment.SECONDS",
     "cli.reports.progress.HINT",
     "cli.reports.progress.PLAIN",

@@ -40,7 +40,8 @@ an undeclared symmetry. `reducing/field_inference.py` guesses the fields that a 
 `reducing/shortcuts.py` tries cheaper ways to show that the property holds. If a shortcut fails, the
 planned search runs. `refining.py` tests the initial states of a refinement. `execution/compiling.py`
 decides when to optimise the kernels. If they cannot be compiled or loaded, `execution/fallback.py`
-keeps the process on the reference engine.
+keeps the process on the reference engine. After an unfinished check, `scope_trials.py` finds the
+smallest of some smaller scopes.
 
 An exit code of 0 also rests on `report.py:merged`, `client_views.py:require_clients` and
 `cli/reports/pictures.py:exit_code`.

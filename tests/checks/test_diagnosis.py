@@ -10,6 +10,7 @@ import pytest
 from attrs import evolve
 
 import splitbrain
+from splitbrain.checks import scope_trials
 from splitbrain.checks.check import check
 from splitbrain.checks.diagnosis import advisor
 from splitbrain.checks.diagnosis.growth import growing
@@ -260,6 +261,22 @@ def test_a_stopped_check_offers_a_command_that_runs(command, arguments, expected
     assert command(*words) == 20
 
 
+@pytest.mark.parametrize("costly", ["wide", "deep"])
+def test_the_bound_that_shrinks_the_search_most_is_lowered(command, costly):
+    assert command("check", path_of(voting.Counting), f"--set=costly={costly}", "--depth=1") == 20
+    assert offered(command)[-1] == f"{costly}=2"
+    assert (
+        f"to lower {costly}, which shrank the search most in short trials. A smaller scope can lose"
+        f" a bug, such as one that needs {costly} above 2:"
+    ) in table_of(command.out)
+
+
+def test_of_two_unfinished_trials_the_deeper_one_has_the_smaller_scope():
+    plans = [evolve(plan_of(Election), protocol=Election(nodes=nodes)) for nodes in (6, 4, 2, 5)]
+    unfinished = check(plans[0].searched(limits=Limits(depth=1), engine="reference"))
+    assert scope_trials.rank_scopes(plans, unfinished) == ([2, 1, 3, 0], True)
+
+
 def test_two_nodes_are_the_last_resort(command):
     words = ["check", path_of(Election), "--crashes=1", "--depth=1"]
     lowered = []
@@ -269,7 +286,13 @@ def test_two_nodes_are_the_last_resort(command):
     assert lowered == ["crashes", "nodes"]
 
 
-def test_a_smaller_budget_comes_before_fewer_nodes(command):
+def test_no_scope_is_offered_whose_trial_is_vacuous(command):
+    assert command("check", path_of(voting.Asleep), "--crashes=2", "--max-states=2") == 20
+    assert "to search further" in command.out
+
+
+def test_trials_that_run_out_of_time_claim_nothing(command, monkeypatch):
+    monkeypatch.setattr(scope_trials, "MAX_SECONDS", 1e-9)
     assert command("check", path_of(Election), "--nodes=4", "--crashes=2", "--depth=1") == 20
     assert "to lower crashes. A smaller scope" in table_of(command.out)
 

@@ -2,7 +2,7 @@
 
 from attrs import evolve, frozen
 
-from splitbrain import Id, Outcome, Protocol, Send, history, invariant, timeout, to, upon
+from splitbrain import Id, Outcome, Protocol, Send, bound, history, invariant, timeout, to, upon
 
 
 @frozen
@@ -117,6 +117,24 @@ class Echoing(Beating):
     @upon(Ping)
     def hear(self, s, msg, src):
         return Outcome(s, [Send(src, Ping(msg.hops + 1))])
+
+
+@frozen
+class Counting(Protocol):
+    """The first node counts up to one bound, and each other node up to the costly one."""
+
+    costly: str = "wide"
+    wide: int = bound(3)
+    deep: int = bound(3)
+    properties = (some_follow,)
+
+    def initial(self, id):
+        return Voter(id)
+
+    @timeout
+    def tick(self, s):
+        is_wide = (s.id.number > 1) == (self.costly == "wide")
+        return Outcome(evolve(s, extra=min(s.extra + 1, self.wide if is_wide else self.deep)))
 
 
 def ticking(first, following, *further_properties):

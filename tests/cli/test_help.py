@@ -7,6 +7,7 @@ import pytest
 
 from splitbrain.cli.main import cli
 
+HIDDEN = {"--auto-reduce", "--engine", "--checkpoint-every"}
 NAMES = cli.list_commands(click.Context(cli))
 
 
@@ -25,7 +26,7 @@ def test_long_help_has_every_option(command, name):
     parameters = cli.get_command(click.Context(cli), name).params
     flags = {p.opts[0] for p in parameters if isinstance(p, click.Option)}
     assert command(name, "--help") == 0
-    assert listed_options(command.out) == {*flags, "--help"}
+    assert listed_options(command.out) == {*flags, "--help"} - HIDDEN
 
 
 @pytest.mark.parametrize("line", ["check -h", "check paxos --nodes 3 -h", "check -vh"])

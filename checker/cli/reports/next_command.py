@@ -10,6 +10,7 @@ import click
 
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report
+from splitbrain.checks.scope_trials import rank_scopes
 from splitbrain.checks.wording.scope_words import bounding_parameters
 from splitbrain.cli.click_extensions import WORDS
 from splitbrain.cli.options.checkpoint import LIMIT_OPTIONS, without_options
@@ -23,7 +24,6 @@ from splitbrain.cli.reports.next_step import (
 )
 from splitbrain.loading.scope import has_fixed_processes, without_effect
 from splitbrain.semantics.shares import is_unlimited
-from splitbrain.spec.parameters import Parameter
 from splitbrain.spec.protocol import handlers
 from splitbrain.traces.wording.scope import amount, beyond_budget
 
@@ -48,13 +48,9 @@ def next_command(report: Report, options: Mapping[str, Any]) -> NextStep | None:
     words = without_options(click.get_current_context().meta[WORDS], STORAGE_OPTIONS)
     # The model's output and the warnings would belong to scopes that the user has not chosen.
     with redirect_stdout(StringIO()), redirect_stderr(StringIO()):
-        for scope in _smaller_scopes(report.plan, options):
-            if _plan_of({**options, **scope.changes}, report.plan):
-                purpose = (
-                    f"to lower {scope.name}. A smaller scope can lose a bug, such as one that needs"
-                    f" {scope.missed}"
-                )
-                return NextStep(changed_command(words, scope.changes), purpose)
+        for scopes in _smaller_scopes(report.plan, options):
+            if step := _to_smallest(scopes, report, options, words):
+                return step
     return _further_search(report, words)
 
 
@@ -67,6 +63,25 @@ def longer_hunt(report: Report) -> NextStep | None:
     words = click.get_current_context().meta[WORDS]
     command = changed_command(words, {option: ceil(FURTHER * stopped.amount)})
     return NextStep(command, "to sample more runs")
+
+
+def _to_smallest(
+    scopes: Sequence[_SmallerScope], report: Report, options: Mapping[str, Any], words: list[str]
+) -> NextStep | None:
+    valid = [
+        (scope, plan)
+        for scope in scopes
+        if (plan := _plan_of({**options, **scope.changes}, report.plan))
+    ]
+    ranking = rank_scopes([plan for _, plan in valid], report)
+    if not ranking.indices:
+        return None
+    best, _ = valid[ranking.indices[0]]
+    purpose = f"to lower {best.name}"
+    if ranking.is_by_size and len(ranking.indices) > 1:
+        purpose += ", which shrank the search most in short trials"
+    purpose += f". A smaller scope can lose a bug, such as one that needs {best.missed}"
+    return NextStep(changed_command(words, best.changes), purpose)
 
 
 def _further_search(report: Report, words: list[str]) -> NextStep | None:
@@ -83,26 +98,23 @@ def _further_search(report: Report, words: list[str]) -> NextStep | None:
     return NextStep(changed_command(words, further), "to search further")
 
 
-def _smaller_scopes(plan: Plan, options: Mapping[str, Any]) -> Iterator[_SmallerScope]:
-    """Yield the scopes that are one step smaller. A later scope is more likely to lose a bug."""
+def _smaller_scopes(plan: Plan, options: Mapping[str, Any]) -> Iterator[list[_SmallerScope]]:
+    """Yield groups of scopes that are one step smaller. A later group is more likely to lose a bug."""
     nodes = plan.protocol.nodes
     names = [name for name, times in plan.environment.budget.plain().items() if times]
     budgets = [_with_smaller_budget(plan, name) for name in names]
-    yield from (scope for scope in budgets if scope.changes[scope.name])
-    yield from _with_fewer_nodes(plan, options, range(nodes - 1, _FEW_NODES - 1, -1))
-    yield from _with_smaller_bounds(plan, options)
-    yield from (scope for scope in budgets if not scope.changes[scope.name])
+    yield [
+        *(scope for scope in budgets if scope.changes[scope.name]),
+        *_with_smaller_bounds(plan, options),
+        *_with_fewer_nodes(plan, options, range(nodes - 1, _FEW_NODES - 1, -1)),
+    ]
+    yield [scope for scope in budgets if not scope.changes[scope.name]]
     if nodes >= _FEW_NODES:
-        yield from _with_fewer_nodes(plan, options, [_FEW_NODES - 1])
+        yield [*_with_fewer_nodes(plan, options, [_FEW_NODES - 1])]
 
 
 def _with_smaller_bounds(plan: Plan, options: Mapping[str, Any]) -> Iterator[_SmallerScope]:
-    """The bounds that the command sets come first, because the others suit the model."""
-
-    def is_default(parameter: Parameter) -> bool:
-        return len(_settings_without(options, parameter.name)) == len(options["settings"])
-
-    for parameter in sorted(bounding_parameters(plan), key=is_default):
+    for parameter in bounding_parameters(plan):
         value = getattr(plan.protocol, parameter.name)
         # Zero often means "no bound".
         if type(value) is int and value > 1:
