@@ -120,8 +120,9 @@ def catalogue() -> str:
 def messages() -> str:
     """Write the error messages that lead to catalogue rows."""
     rows = []
+    all_catalogues = catalogues(None)
     for guide in installed_guides():
-        own = [(c, bug) for c in models_of(guide.name, catalogues(None)) for bug in c.bugs]
+        own = [(c, bug) for c in models_of(guide.name, all_catalogues) for bug in c.bugs]
         for message in guide.messages:
             if found := [code(c.full_name(b)) for c, b in own if message.texts[0] in b.messages]:
                 rows.append((code(message.texts[0]), message.meaning, ", ".join(found)))
@@ -140,7 +141,8 @@ def _commands(parent: click.Context, described: dict[tuple[str, str], str]) -> I
     for name in group.list_commands(parent) if isinstance(group, click.Group) else ():
         command = group.get_command(parent, name)
         context = click.Context(command, parent, info_name=name)
-        rows, shared = [], {}
+        rows: list[tuple[str, str]] = []
+        shared: dict[str, list[str]] = {}
         for option in (p for p in command.params if isinstance(p, click.Option) and not p.hidden):
             first = described.setdefault((option.opts[0], option.help), name)
             if first == name:

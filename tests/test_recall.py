@@ -11,10 +11,10 @@ from benchmarks.recall.attempts import without_fault
 from benchmarks.recall.faults import Edit
 from benchmarks.recall.known_bugs import KNOWN_BUGS, resembles_known_bug
 from benchmarks.recall.launcher import CpuClock
-from benchmarks.recall.rows import TUNED_ROWS, plan_of, rows_of
 from splitbrain.checks.check import check
 from splitbrain.runs.recording import record
 from splitbrain.search.chance import noticed
+from tests.support.larger_rows import plan_of
 
 ROW = "paxos/own-value-beats-accepted"
 
@@ -71,12 +71,3 @@ def test_only_a_stored_result_of_the_same_job_is_reused(tmp_path):
     assert result_of({"name": ROW, "seed": 0}, python, results)["found"]
     with pytest.raises(FileNotFoundError):
         result_of({"name": ROW, "seed": 1}, python, results)
-
-
-@pytest.mark.release
-def test_no_row_is_both_tuned_and_set_aside():
-    tuning = set(rows_of("tuning"))
-    set_aside = set(rows_of("set-aside"))
-    assert tuning.issuperset(TUNED_ROWS)
-    assert set_aside
-    assert set_aside.isdisjoint(tuning)

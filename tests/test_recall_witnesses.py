@@ -3,11 +3,11 @@
 import attrs
 
 from benchmarks.recall.faults import Fault, read_faults
-from benchmarks.recall.rows import plan_of
 from benchmarks.recall.witnesses import RUNS, objection, outside_scope
 from benchmarks.tools import ROOT
 from splitbrain.loading.registry import find
 from splitbrain.traces.formats.schedule import read
+from tests.support.larger_rows import plan_of
 
 
 def test_each_set_aside_fault_has_a_witness():

@@ -1,9 +1,9 @@
 """The share of faults that a default hunt finds on one worker: `python -m benchmarks.recall`.
 
-Real code needs Go and, for the set-aside faults, Cargo. Never tune the hunt on the set-aside part:
+It needs Go and, for the set-aside faults, Cargo. Never tune the hunt on the set-aside part:
 only its totals are printed.
 
-`tuning code --library etcd --simulator --seconds 10` compares the hunt with a plain simulator.
+`tuning --library etcd --simulator --seconds 10` compares the hunt with a plain simulator.
 """
 
 import argparse
@@ -17,11 +17,9 @@ from typing import Any
 from benchmarks.recall.drivers import FOLDERS, build, build_simulator, exit_on_tool_error
 from benchmarks.recall.faults import read_faults
 from benchmarks.recall.launcher import launch
-from benchmarks.recall.rows import rows_of
 from benchmarks.recall.simulator import SIMULATED_LIBRARY, simulate_fault
 from benchmarks.tools import ROOT
 
-DEFAULT_SECONDS = {"code": 60.0, "models": 10.0}
 FOLDER = ROOT / "build/recall"
 
 
@@ -30,24 +28,19 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
     add("set", choices=["tuning", "set-aside"])
-    add("kind", choices=[*DEFAULT_SECONDS])
     add("faults", nargs="*", help="names; the default is all")
     add("--library", choices=[*FOLDERS], help="only the faults of this library")
     add("--simulator", action="store_true", help="also run the plain simulator on each fault")
     add("--seeds", type=int, nargs="+", default=[0, 1, 2])
-    add("--seconds", type=float, help="CPU seconds of checker and driver: 60, or 10 for models")
+    add("--seconds", type=float, default=60.0, help="CPU seconds of checker and driver")
     add("--python", default=sys.executable, help="the interpreter of the installation to measure")
     add("--checkout", type=Path, default=ROOT, help="the source of the adapters and drivers")
     add("--builds", type=Path, default=FOLDER, help="the folder for the faulty drivers")
     add("--results", type=Path, help="append each run to this file, and skip those that it has")
     add("--list", action="store_true", help="only build the drivers and list the faults")
     args = parser.parse_args()
-    if args.library and args.kind != "code":
-        parser.error("--library selects faults of real code; use it with the kind `code`")
     if args.simulator and args.library != SIMULATED_LIBRARY:
         parser.error(f"the simulator drives one library; use --library {SIMULATED_LIBRARY}")
-    if args.seconds is None:
-        args.seconds = DEFAULT_SECONDS[args.kind]
     return args
 
 
@@ -60,8 +53,6 @@ def selected(known: list[str], wanted: list[str]) -> list[str]:
 
 def prepare_jobs(args: argparse.Namespace) -> list[dict[str, Any]]:
     """The arguments of an attempt at each fault. Builds the drivers."""
-    if args.kind == "models":
-        return [{"name": row} for row in selected([*rows_of(args.set)], args.faults)]
     faults = read_faults(args.set)
     known = [fault.name for fault in faults if args.library in (None, fault.library)]
     names = selected(known, args.faults)

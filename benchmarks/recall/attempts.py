@@ -5,12 +5,9 @@ from time import monotonic, sleep
 from typing import Any
 from unittest.mock import patch
 
-import attrs
-
 from benchmarks.recall.faults import VARIABLE
 from benchmarks.recall.known_bugs import resembles_known_bug
 from benchmarks.recall.launcher import REFRESH_SECONDS
-from benchmarks.recall.rows import NODES, plan_of
 from splitbrain.checks import planner
 from splitbrain.checks.check import check
 from splitbrain.checks.hunt_runner import hunting
@@ -27,18 +24,6 @@ from splitbrain.traces.trace import Trace
 
 #: The outcomes of `without_fault` with which a finding counts.
 COUNTED = ("passes", "diverges")
-
-
-def hunt_row(name: str, seed: int, seconds: float) -> dict[str, Any]:
-    """Hunt a catalogue row, with its parameters, fault model and property."""
-    plan, _ = plan_of(name, NODES)
-    control, _ = plan_of(name, NODES, control=True)
-    cost, traces = _hunt(plan, seed, seconds)
-    outcomes = [
-        without_fault(attrs.evolve(trace, knobs=control.parameters()), control.model)
-        for trace in traces
-    ]
-    return _result(cost, traces, outcomes)
 
 
 def hunt_fault(name: str, seed: int, seconds: float, library: str, adapter: str) -> dict[str, Any]:

@@ -64,16 +64,11 @@ def main() -> None:
     vars(import_module("splitbrain.implementation.drivers.driver"))["monotonic"] = wall_clock
     # The command `splitbrain` has the same thresholds.
     gc.set_threshold(100_000, 20, 100)
-    from benchmarks.recall.attempts import hunt_fault, hunt_row, hunt_unmodified
+    from benchmarks.recall.attempts import hunt_fault, hunt_unmodified
 
     job = json.loads(sys.argv[1])
-    if "adapter" not in job:
-        result = hunt_row(**job)
-    elif "name" in job:
-        result = hunt_fault(**job)
-    else:
-        result = hunt_unmodified(**job)
-    print(json.dumps(result))
+    attempt = hunt_fault if "name" in job else hunt_unmodified
+    print(json.dumps(attempt(**job)))
 
 
 if __name__ == "__main__":

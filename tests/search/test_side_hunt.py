@@ -7,7 +7,6 @@ import attrs
 import pytest
 
 import splitbrain
-from benchmarks.recall.rows import plan_of
 from splitbrain.checks.check import check
 from splitbrain.checks.hunt_runner import side_workers
 from splitbrain.checks.pace import Pace
@@ -27,6 +26,7 @@ from splitbrain.search.shortening import shorten
 from splitbrain.search.side_hunt import schedule, walker
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import invariant
+from tests.support.larger_rows import plan_of
 
 #: Three nodes whose partition gives two masters: 8 steps, which a breadth-first search finds after
 #: some 1,300 states.

@@ -7,7 +7,6 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from benchmarks.recall.rows import TUNED_ROWS, plan_of
 from splitbrain.checks.check import check
 from splitbrain.checks.hunt_runner import hunting
 from splitbrain.checks.plan import change_environment
@@ -26,6 +25,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.system import System
 from tests.oracle.random_models import OperatedModel, RandomModel
 from tests.support.clock import Clock
+from tests.support.larger_rows import TUNED_ROWS, plan_of
 from tests.support.one_property import checked, stated
 from tests.support.output_schema import VALIDATOR
 from tests.support.places import ROOT

@@ -7,7 +7,6 @@ from random import Random
 import attrs
 import pytest
 
-from benchmarks.recall.rows import plan_of
 from splitbrain import invariant, timeout
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.hunter import Hunter
@@ -26,6 +25,7 @@ from splitbrain.search.hunt.strategies.straggler import Absence, AdminRaces, Str
 from splitbrain.search.hunt.strategies.upsets import split_vote
 from splitbrain.search.hunt.view_fields import has_diverged, last_entry
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
+from tests.support.larger_rows import plan_of
 from tests.support.small_raft import SmallRaft, builder_for, elects, hunt_plan, new_scheduler
 
 

@@ -1,23 +1,16 @@
 """The catalogue rows of the consensus models, in a larger cluster."""
 
-from collections.abc import Iterator, Mapping
-from hashlib import sha256
+from collections.abc import Mapping
 from typing import Any
 
 import attrs
 
 from splitbrain.catalogue.catalogue import Bug, plan_of_bug, read
 from splitbrain.checks.plan import Plan
-from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import find
 
-NODES = 7
 QUORUM_SIZES = frozenset({"phase1_quorums", "phase2_quorums"})
-MODELS = """
-    raft raft-election raft-membership raft-reads raft-snapshots raft-vote-record kraft
-    paxos paxos-election multi-paxos multi-paxos-leases zab
-""".split()  # noqa: SIM905
-#: The first strategies were developed on these rows, so none of them can be set aside.
+#: The first strategies were developed on these rows.
 TUNED_ROWS = """
     raft/vote-without-log raft/vote-by-term-only raft/vote-by-length-only raft/vote-sent-before-disk
     raft/heartbeat-clears-vote raft/old-leader-overwrites-log raft/entry-acknowledged-before-disk
@@ -26,29 +19,6 @@ TUNED_ROWS = """
     zab/follower-never-truncated zab/election-by-zxid-alone kraft/vote-without-log
     raft/counting-commits-earlier-term
 """.split()  # noqa: SIM905
-
-
-def rows_of(set_name: str) -> Iterator[str]:
-    """The rows of the set "tuning" or "set-aside". A hash of its name assigns each row."""
-    for model in MODELS:
-        for bug in read(find(model)).bugs:
-            row = f"{model}/{bug.name}"
-            is_set_aside = sha256(row.encode()).digest()[0] % 2 == 1 and row not in TUNED_ROWS
-            if is_set_aside == (set_name == "set-aside") and _can_be_hunted(row):
-                yield row
-
-
-def _can_be_hunted(row: str) -> bool:
-    # If the size of the cluster is the fault, a larger cluster does not have it.
-    if "nodes" in bug_of(row).control:
-        return False
-    try:
-        plan, _ = plan_of(row, NODES)
-        plan.system()
-    except SplitbrainError:
-        return False
-    [prop] = plan.properties
-    return not prop.is_progress and prop.kind != "reachable"
 
 
 def bug_of(row: str) -> Bug:
