@@ -74,11 +74,20 @@ def restoring[**P, T](function: Callable[P, T]) -> Callable[P, T]:
         scope = UndoScope()
         try:
             with scope:
+                on_exit(_release_warnings_lock)
                 return function(*args, **keywords)
         finally:
             scope.__exit__()
 
     return scoped
+
+
+def _release_warnings_lock() -> None:
+    """`warnings` takes its lock in Python code, so an interruption can leave other threads blocked."""
+    # The lock is re-entrant, and raises once this thread no longer holds it.
+    with suppress(RuntimeError):
+        while True:
+            warnings._release_lock()  # type: ignore[attr-defined]
 
 
 # The following changes last until the enclosing scope ends.

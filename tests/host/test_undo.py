@@ -4,6 +4,7 @@ import asyncio
 import logging
 import signal
 import sys
+import threading
 import time
 import warnings
 from contextlib import suppress
@@ -39,6 +40,15 @@ from tests.support.shared_state import shared_state
 UNTRACED = {"_search_modules", "_saved_clocks"}
 
 
+def take_warnings_lock_back():
+    """Whether this thread held the lock. Holding it would block other threads in later tests."""
+    try:
+        warnings._release_lock()
+    except RuntimeError:
+        return False
+    return True
+
+
 def whole_state():
     """With the parts that pytest itself changes between the phases of a test."""
     state = shared_state()
@@ -46,6 +56,7 @@ def whole_state():
     state["path"] = list(sys.path)
     state["application"] = sys.modules.get("interrupted_app")
     state["warnings"] = (list(warnings.filters), warnings._showwarnmsg_impl)
+    state["holds the warnings lock"] = take_warnings_lock_back()
     state["guard"] = _current.origin
     state["unraisable hook"] = sys.unraisablehook
     state["level"] = logging.root.level
@@ -198,6 +209,19 @@ def test_the_state_of_a_contender_is_undone(tmp_path, monkeypatch):
     own_hash, has_module = steps[-1]
     assert own_hash is not hash
     assert has_module
+
+
+def test_a_library_that_is_interrupted_in_warnings_blocks_no_other_thread():
+    @restoring
+    def call_library():
+        set_attribute(warnings, "filters", [])
+        warnings.simplefilter("ignore")
+
+    assert_always_restored(call_library)
+    thread = threading.Thread(target=call_library, daemon=True)
+    thread.start()
+    thread.join(60)
+    assert not thread.is_alive()
 
 
 def test_a_failing_undo_does_not_block_the_others():
