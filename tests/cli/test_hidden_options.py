@@ -1,4 +1,4 @@
-"""The options that the help omits keep working."""
+"""Options that no user needs are absent from the help, and keep working."""
 
 import pytest
 
@@ -14,4 +14,6 @@ import pytest
 )
 def test_a_hidden_option_still_works(options, command, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    assert command("check", "--help") == 0
+    assert "--max-memory" in command.out and options[0] not in command.out
     assert command("check", "paxos", "--set=ballots=1", "--property=agreement", *options) == 0

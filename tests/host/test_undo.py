@@ -217,11 +217,15 @@ def test_a_library_that_is_interrupted_in_warnings_blocks_no_other_thread():
         set_attribute(warnings, "filters", [])
         warnings.simplefilter("ignore")
 
-    assert_always_restored(call_library)
+    seen = set()
+    while interrupt_at_new_line(call_library, seen):
+        pass
     thread = threading.Thread(target=call_library, daemon=True)
     thread.start()
     thread.join(60)
     assert not thread.is_alive()
+    # This comes last, because it takes a leaked lock back.
+    assert_always_restored(call_library)
 
 
 def test_a_failing_undo_does_not_block_the_others():
